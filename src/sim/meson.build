@@ -66,6 +66,7 @@ if part != 'threads'
     override_options: 'unity_size=44')
   # The oracles of recordings.
   sim_replay_lib = static_library('sim_replay',
+    'oracles/kv/recorded_proposals.cc', 'oracles/raft/read_confirmations.cc',
     'oracles/kv/recorded_cluster.cc', 'oracles/kv/recorded_replies.cc', 'oracles/lease/countdown.cc',
     'oracles/models/expected_state.cc', 'oracles/suite/recording_oracles.cc', 'oracles/watch/recorded_watches.cc',
     'oracles/calls/recorded_quotas.cc', 'oracles/models/quota_model.cc',

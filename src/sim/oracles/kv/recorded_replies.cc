@@ -55,31 +55,21 @@ Breach check_access(const ExpectedState& expected_state, const Replica& replica,
   const auth::Caller& caller = call.caller;
   // It is not known which users and roles held when the member decided.
   if (caller.kind == member || expected_state.access_changed_at() >= asked.event) return {};
-  // The model follows the log, where such a range permits more than on arrival.
-  if (is_denied && replica.accounts().has_empty_start()) return {};
   Principal principal;
   if (caller.kind == user && asked.now < caller.expires_at) principal = {call.user, caller.proven_at};
   if (caller.kind == token) {
     principal = {expected_state.user_of_token(caller), auth::ageless};
     // A member may forget a token at any time, so its own table can excuse a denial.
     if (is_denied && replica.applier().tokens().user_of(caller.name.view()).empty()) return {};
-    if (principal.user.empty() && !is_denied && expected_state.rule(principal, call.method, request))
+    if (principal.user.empty() && !is_denied &&
+        expected_state.rule(principal, call.method, request, auth::EmptyStart::permits_nothing))
       return {"invalid-token", std::string(served_without_token)};
   }
-  const Ruling ruling = expected_state.rule(principal, call.method, request);
+  const Ruling ruling = expected_state.rule(principal, call.method, request, auth::EmptyStart::permits_nothing);
   if (is_denied) return ruling ? Breach() : Breach{"wrongly-denied", "is denied, though it is permitted"};
   if (!ruling) return {};
   const std::string due = '"' + std::string(text(*ruling)) + '"';
   return {"served for " + due, "is served; it must end in " + due};
-}
-
-void RecordedReplyOracle::on_inputs(const Replica& replica, std::span<const Input> inputs,
-                                    const explain::TracePoint& first) {
-  const bool is_alone = replica.raft().conf_state().voters.size() == 1;
-  const bool needs_no_message = std::exchange(was_alone_, is_alone) || is_alone;
-  for (std::size_t i = 0; i < inputs.size(); ++i) {
-    if (needs_no_message || holds_alternative<Envelope>(inputs[i].event)) informed_at_ = first.event + i;
-  }
 }
 
 void RecordedReplyOracle::on_asked(const Replica& replica, const explain::Dialogue::Line& line) {
@@ -183,8 +173,8 @@ Breach RecordedReplyOracle::check_freshness(const explain::Dialogue::Call& call,
                               explain::shown(known->member) + " had answered " + call_text(known->call) +
                               " with revision " + std::to_string(known->revision)};
   }
-  if (informed_at_ > call.began.event) return {};
-  return {"stale-read", "may be a stale read: it " + answered + ", though no other member was heard since it came"};
+  if (confirmations_.confirms(call.began.event)) return {};
+  return {"stale-read", "may be a stale read: it " + answered + ", though no ReadIndex round has confirmed it"};
 }
 
 Breach RecordedReplyOracle::check_read(const Request& request, const Open& open, const Response& response) const {

@@ -8,16 +8,17 @@
 
 #include "sim/oracles/kv/recorded_cluster.h"
 #include "sim/oracles/models/expected_state.h"
+#include "sim/oracles/raft/read_confirmations.h"
 
 namespace metastore::sim {
 
 class RecordedReplyOracle {
  public:
-  RecordedReplyOracle(const ExpectedState& expected_state, RecordedClusterOracle& cluster, std::uint64_t source)
-      : expected_state_(expected_state), cluster_(cluster), source_(source) {}
+  RecordedReplyOracle(const ExpectedState& expected_state, const ReadConfirmations& confirmations,
+                      RecordedClusterOracle& cluster, std::uint64_t source)
+      : expected_state_(expected_state), confirmations_(confirmations), cluster_(cluster), source_(source) {}
 
-  /// These two come before the expected state follows the turn.
-  void on_inputs(const Replica& replica, std::span<const Input> inputs, const explain::TracePoint& first);
+  /// Comes before the expected state follows the turn.
   void on_asked(const Replica& replica, const explain::Dialogue::Line& line);
   void on_applied(RequestId id, ExpectedState::Result result);
   std::optional<Finding> on_answered(const Replica& replica, const explain::Dialogue::Line& line);
@@ -47,12 +48,10 @@ class RecordedReplyOracle {
   Breach check_time_to_live(const TimeToLive& asked, const TimeToLiveReply& reply) const;
 
   const ExpectedState& expected_state_;
+  const ReadConfirmations& confirmations_;
   RecordedClusterOracle& cluster_;
   const std::uint64_t source_;
   std::map<RequestId, Open> open_;
-  /// The last event at which the member could learn that it is up to date: a message, or any of the only voter.
-  std::uint64_t informed_at_ = 0;
-  bool was_alone_ = true;
   std::uint64_t checked_ = 0;
 };
 

@@ -153,11 +153,13 @@ AccessModel::AccessModel(const auth::Accounts& accounts, const auth::Tokens& tok
   }
 }
 
-bool AccessModel::permits(const std::string& user, const KeyRange& range, int access) const {
+bool AccessModel::permits(const std::string& user, const KeyRange& range, int access,
+                          auth::EmptyStart empty_start) const {
   std::vector<KeyRange> granted;
   for (const std::string& role : users_.at(user)) {
     if (!roles_.contains(role)) continue;
     for (const auto& [keys, kind] : roles_.at(role)) {
+      if (keys.first.empty() && empty_start == auth::EmptyStart::permits_nothing) continue;
       if (kind == access || kind == authpb::Permission::READWRITE) granted.push_back({keys.first, keys.second});
     }
   }
@@ -198,10 +200,12 @@ Ruling AccessModel::rule(const Principal& principal, const Wish& wish, const lea
   if (is_root) return std::nullopt;
   if (user == users_.end()) return ErrorCode::permission_denied;
   for (const KeyRange& range : reads) {
-    if (!permits(principal.user, range, authpb::Permission::READ)) return ErrorCode::permission_denied;
+    if (!permits(principal.user, range, authpb::Permission::READ, wish.empty_start))
+      return ErrorCode::permission_denied;
   }
   for (const KeyRange& range : writes) {
-    if (!permits(principal.user, range, authpb::Permission::WRITE)) return ErrorCode::permission_denied;
+    if (!permits(principal.user, range, authpb::Permission::WRITE, wish.empty_start))
+      return ErrorCode::permission_denied;
   }
   return std::nullopt;
 }

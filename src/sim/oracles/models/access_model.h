@@ -31,6 +31,7 @@ struct Wish {
   bool is_login = false;   ///< The entry that issues a token.
   bool is_ordered = true;  ///< It is checked in the order of the log, not by what its member has applied.
   bool reads_all_leases = false;
+  auth::EmptyStart empty_start = auth::EmptyStart::permits_range;
   std::vector<KeyRange> reads;
   std::vector<KeyRange> writes;
   std::vector<std::int64_t> leases_read;
@@ -72,7 +73,7 @@ class AccessModel {
  private:
   /// The kind of access by key and range end.
   using Grants = std::map<std::pair<std::string, std::string>, int>;
-  bool permits(const std::string& user, const KeyRange& range, int access) const;
+  bool permits(const std::string& user, const KeyRange& range, int access, auth::EmptyStart empty_start) const;
   Ruling change_user(kv::Method method, const std::string& user, const std::string& role);
   Ruling change_role(kv::Method method, const std::string& role, BytesView message);
 

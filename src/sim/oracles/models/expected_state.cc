@@ -190,9 +190,11 @@ bool ExpectedState::can_follow(const Trail::Command& command) {
           !holds_alternative<kv::CompactionRequest>(decoded.body));
 }
 
-Ruling ExpectedState::rule(const Principal& principal, kv::Method method, BytesView message) const {
+Ruling ExpectedState::rule(const Principal& principal, kv::Method method, BytesView message,
+                           auth::EmptyStart empty_start) const {
   if (!access_.is_enabled()) return std::nullopt;
   Wish wish = wish_of(method, message);
+  wish.empty_start = empty_start;
   for (const std::int64_t id : std::exchange(wish.leases_written, {})) {
     if (lease(id) == nullptr || access_.is_root(principal.user)) continue;
     for (const std::string& key : lease(id)->keys) wish.writes.push_back({key, ""});
@@ -211,7 +213,7 @@ std::optional<Finding> ExpectedState::follow(const Trail::Command& command, cons
     result.request = decode_request(logged->method, logged->message);
     abridge(result.request);
     logins_ += logged->method == kv::Method::authenticate;
-    result.error = rule(logged->principal, logged->method, logged->message);
+    result.error = rule(logged->principal, logged->method, logged->message, auth::EmptyStart::permits_range);
   } else {
     const kv::Command own = *kv::decode_command(command.entry.data.view());
     if (const auto* expiry = get_if<kv::LeaseRevokeRequest>(&own.body)) result.request = Revoke{expiry->id};

@@ -69,7 +69,7 @@ class ExpectedState {
   const Lease* lease(std::int64_t id) const { return leases_.contains(id) ? &leases_.at(id) : nullptr; }
   const LeaseLog& lease_log() const { return lease_log_; }
   /// Why the caller may not do that now; none if it may.
-  Ruling rule(const Principal& principal, kv::Method method, BytesView message) const;
+  Ruling rule(const Principal& principal, kv::Method method, BytesView message, auth::EmptyStart empty_start) const;
   /// The user of a simple token; "" if the log has revoked it or has not issued it. Expiry is not modelled.
   std::string user_of_token(const auth::Caller& caller) const {
     return access_.user_of(caller.name.view()).value_or("");

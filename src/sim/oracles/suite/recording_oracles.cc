@@ -19,13 +19,14 @@ void RecordingOracles::adopt(const explain::TracePoint& at) {
   status_ = expected_state_.adopt(replica_, at, disk_);
   if (!replica_.config().prefix_quotas.empty()) quotas_.emplace(expected_state_, replica_.config());
   replies_.forget_calls();
+  proposals_.emplace(replica_, expected_state_, at.event);
   countdown_.emplace(expected_state_.lease_log(), replica_.config()).on_anchor(replica_, at.now);
 }
 
 std::optional<Finding> RecordingOracles::on_turn(std::span<const Input> inputs, const Effects& effects,
                                                  const explain::TracePoint& first) {
-  replies_.on_inputs(replica_, inputs, first);
   const explain::TracePoint last{first.wall, first.now, first.event + inputs.size() - 1};
+  confirmations_.on_turn(replica_, inputs, effects, last.event);
   std::optional<Finding> finding = check(inputs, effects, last);
   if (finding) finding->at = last;
   if (!finding && status_ && last.now >= forgets_at_) forget(last);
@@ -66,6 +67,7 @@ std::optional<Finding> RecordingOracles::check(std::span<const Input> inputs, co
     if (!status_) return std::nullopt;
   } else {
     if (auto finding = follow_log(last)) return finding;
+    if (auto finding = proposals_->on_turn(dialogue_, effects, last.now)) return finding;
     for (const Input& input : inputs) countdown_->on_input(input);
     if (const auto violation = countdown_->on_turn(replica_, status, effects, last.now))
       return Finding{violation->oracle, violation->rule, violation->message};

@@ -5,6 +5,7 @@
 
 #include "sim/oracles/calls/recorded_quotas.h"
 #include "sim/oracles/calls/refusals.h"
+#include "sim/oracles/kv/recorded_proposals.h"
 #include "sim/oracles/kv/recorded_replies.h"
 #include "sim/oracles/lease/countdown.h"
 #include "sim/oracles/watch/recorded_watches.h"
@@ -58,7 +59,9 @@ class RecordingOracles {
   Instant forgets_at_;
   Instant unforgotten_since_ = Instant::never();  ///< Compacted history waits for a client since then.
   std::optional<RecordedQuotaOracle> quotas_;
-  RecordedReplyOracle replies_{expected_state_, cluster_, source_};
+  std::optional<RecordedProposalOracle> proposals_;
+  ReadConfirmations confirmations_;
+  RecordedReplyOracle replies_{expected_state_, confirmations_, cluster_, source_};
   std::optional<RecordedWatchOracle> watches_;
   std::optional<Countdown> countdown_;
   RefusalOracle refusals_{replica_, true};

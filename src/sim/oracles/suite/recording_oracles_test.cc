@@ -390,5 +390,23 @@ TEST_CASE("merged replays find members that disagree, and reads that are stale b
   }
 }
 
+TEST_CASE("a range with an empty start excuses no wrong decision on a read") {
+  RecordedClusterOracle cluster;
+  Recorded member(cluster, 1, MemberId(8));
+  member.enable_authentication();
+  // Only a converted directory has such a role.
+  auto& accounts = const_cast<auth::Accounts&>(member.replica.accounts());
+  accounts.restore("old", auth::Role({{.key = "", .range_end = "c"}, {.key = "x", .range_end = ""}}));
+  REQUIRE(accounts.grant_role("ann", "old").ok());
+  member.anchor();
+  member.caller = auth::Caller::user("ann");
+  for (const char* key : {"b", "x"}) member.ask(Get{{key, ""}});
+  REQUIRE(member.found == "");
+  member.ask(Get{{"x", ""}}, [](auto&, Effects& effects) {
+    for (Reply& reply : effects.replies) reply.result = ErrorCode::permission_denied;
+  });
+  member.expect(Oracle::exact_permissions, "is denied, though it is permitted");
+}
+
 }  // namespace
 }  // namespace metastore::sim::recording_oracles_test
