@@ -64,7 +64,7 @@ void Dialogue::adopt(const Replica& replica, const watch::Watcher& watcher, Line
                    watcher.id,        watcher.progress_notify, watcher.no_put,
                    watcher.no_delete, watcher.prev_kv,         watcher.fragment};
   watch.first_revision = replica.calls().watches.first_unsent(watcher).value();
-  watch.is_older = true;
+  watch.is_older = watch.is_created = true;
   lines_.push_back({.kind = kind, .at = at, .call = &stream.call, .watch = &watch});
 }
 
@@ -205,7 +205,8 @@ void Dialogue::on_chunk(Open& open, const Chunk& chunk, const TracePoint& at) {
 const Dialogue::Watch* Dialogue::on_watch_response(Open& stream, BytesView message) {
   const WatchReport report = WatchReport::of(message);
   const auto found = stream.watches.find(report.watch_id);
-  if (found != stream.watches.end()) {
+  // A refusal has the id -1, which a watcher may have too.
+  if (found != stream.watches.end() && !(report.is_created && report.is_canceled)) {
     const Watch* const watch = &found->second;
     if (report.is_canceled) canceled_.push_back(stream.watches.extract(found));
     return watch;
@@ -216,6 +217,7 @@ const Dialogue::Watch* Dialogue::on_watch_response(Open& stream, BytesView messa
   Watch& watch = answered_.back();
   if (report.is_canceled) return &watch;
   watch.id = report.watch_id;
+  watch.is_created = true;
   watch.first_revision = watch.request.start_revision != 0 ? watch.request.start_revision : report.revision + 1;
   return &(stream.watches[watch.id] = watch);
 }

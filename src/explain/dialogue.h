@@ -65,12 +65,13 @@ class Dialogue {
 
   struct Watch {
     std::uint64_t number = 0;  ///< From 1 on, through all anchors.
-    std::int64_t id = -1;      ///< On its stream. -1 until it is created.
+    std::int64_t id = -1;      ///< On its stream. A client may choose any number.
     watch::CreateRequest request;
     TracePoint asked;
     /// The first revision that it must get. For an older one: the first that it had not been sent at the anchor.
     std::int64_t first_revision = 0;
     bool is_older = false;  ///< It existed at the anchor.
+    bool is_created = false;
     bool is_cancel_asked = false;
   };
 

@@ -81,12 +81,13 @@ void KeyQuestion::add_older(const Scene& scene, mvcc::Record older) {
 KeyQuestion::Change* KeyQuestion::add_change(const Scene& scene, const Dialogue::Applied& applied,
                                              const kv::Command& command, BytesView key, bool is_delete) {
   const std::int64_t revision = applied.command->revision.value();
-  const auto [place, is_new] = changes_.try_emplace({revision, std::string(key)});
+  const auto [place, is_new] = changes_.try_emplace({revision, std::string(key), !is_delete});
   Change& change = place->second;
   change.author.learn(scene, applied, command);
   // Its time is that of the first member that applies it.
   if (!is_new) return nullptr;
   change.is_delete = is_delete;
+  change.order = changes_.size();
   change.has_author = command.caller.kind != auth::Caller::Kind::member;
   change.fact = {scene.at.wall, scene.name, is_delete ? "delete" : "put", ""};
   if (!window_.contains(scene.at.wall)) return nullptr;
@@ -135,7 +136,7 @@ void KeyQuestion::on_applied(const Scene& scene, const Dialogue::Applied& applie
 
 void KeyQuestion::on_watch(const Scene& scene, const Dialogue::Line& line) {
   const Dialogue::Watch& watch = *line.watch;
-  if (watch.id < 0 || !overlap(watch.request.range(), keys_)) return;
+  if (!watch.is_created || !overlap(watch.request.range(), keys_)) return;
   auto& open = recordings_[scene.trace].watchers;
   const std::size_t place = open.try_emplace(watch.number, watchers_.size()).first->second;
   if (place == watchers_.size())
@@ -145,15 +146,16 @@ void KeyQuestion::on_watch(const Scene& scene, const Dialogue::Line& line) {
     watchers_[place].sent_revision = event.revision;
     if (!keys_.contains(event.key)) continue;
     auto found = event.is_delete ? changes_.find({event.revision, ""}) : changes_.end();
-    if (found == changes_.end()) found = changes_.find({event.revision, std::string(event.key)});
+    if (found == changes_.end()) found = changes_.find({event.revision, std::string(event.key), !event.is_delete});
     if (found == changes_.end() || !window_.contains(found->second.fact.at)) continue;
     Fact& change = found->second.fact;
     Sent& sent = found->second.sent_to.try_emplace(place, Sent{change.details.size()}).first->second;
     // A summary has one line for a watcher, with the time of its first event.
-    if (++sent.events > 1 && found->first.second.empty()) continue;
+    if (++sent.events > 1 && found->first.key.empty()) continue;
     const Duration delay = scene.at.wall - change.at;
     change.details.push_back({scene.at.wall, scene.name, "sent",
-                              "sent after " + span_text(delay) + " to " + watchers_[place].text,
+                              "sent after " + span_text(delay) + " to " + watchers_[place].text +
+                                  (watch.asked.wall > change.at && !watch.is_older ? ", which was created later" : ""),
                               JsonFields(watchers_[place].fields).span("after", delay)});
   }
   const std::string why = end_of_watch(line, report);
@@ -173,18 +175,18 @@ void KeyQuestion::add_unsent() {
   for (std::size_t place = 0; place < watchers_.size(); ++place) {
     const Watcher& watcher = watchers_[place];
     for (auto next = changes_.lower_bound({watcher.first_revision, ""});
-         next != changes_.end() && next->first.first <= watcher.last_revision; ++next) {
+         next != changes_.end() && next->first.revision <= watcher.last_revision; ++next) {
       Change& change = next->second;
       if (change.is_delete ? watcher.request.no_delete : watcher.request.no_put) continue;
       const auto wanted = static_cast<std::size_t>(std::ranges::count_if(
           change.keys, [&](const std::string& key) { return watcher.request.range().contains(key); }));
       const auto sent = change.sent_to.find(place);
       const std::size_t events = sent == change.sent_to.end() ? 0 : sent->second.events;
-      const bool is_summary = next->first.second.empty();
+      const bool is_summary = next->first.key.empty();
       if (is_summary && events > 0) change.fact.details[sent->second.detail].text += ": " + count_text(events, "event");
       if (events >= wanted) continue;
       Fact& unsent = change.fact.details.emplace_back(watcher.unsent);
-      if (watcher.sent_revision > next->first.first) {
+      if (watcher.sent_revision > next->first.revision) {
         unsent.kind = "skipped";
         unsent.text = "NOT sent to " + watcher.text + ", although it was sent later events";
       }
@@ -211,7 +213,10 @@ void KeyQuestion::add_gaps() {
 std::vector<Fact> KeyQuestion::answer() {
   add_unsent();
   add_gaps();
-  for (auto& [id, change] : changes_) {
+  std::map<std::pair<std::int64_t, std::size_t>, Change*> in_order;
+  for (auto& [id, change] : changes_) in_order[{id.revision, change.order}] = &change;
+  for (const auto& [place, one] : in_order) {
+    Change& change = *one;
     if (!window_.contains(change.fact.at)) continue;
     if (change.has_author) {
       change.fact.text += ", by " + change.author.text();

@@ -17,7 +17,12 @@ class KeyQuestion {
   std::vector<Fact> answer();
 
  private:
-  using ChangeId = std::pair<std::int64_t, std::string>;  ///< The revision and the key, which is empty for a summary.
+  struct ChangeId {
+    std::int64_t revision = 0;
+    std::string key;      ///< Empty for a summary.
+    bool is_put = false;  ///< A transaction may both delete and put a key.
+    auto operator<=>(const ChangeId&) const = default;
+  };
   struct Sent {
     std::size_t detail = 0;  ///< Its place in the fact.
     std::size_t events = 0;
@@ -25,6 +30,7 @@ class KeyQuestion {
   struct Change {
     Fact fact;
     bool is_delete = false;
+    std::size_t order = 0;  ///< In which it was first seen.
     bool has_author = true;
     Author author = {};
     std::vector<std::string> keys = {};        ///< One, or all of a summary.

@@ -120,7 +120,7 @@ std::string client_text(std::string_view user, const auth::Caller& caller) {
 
 std::string watch_text(const Dialogue::Call& call, const Dialogue::Watch& watch) {
   const std::string name = call.is_lock_step() ? "the Lock or Election service's watcher"
-                           : watch.id < 0
+                           : !watch.is_created
                                ? "a watcher"
                                : "watcher " + std::to_string(call.id.value()) + "." + std::to_string(watch.id);
   return name + " (" + range_text(watch.request.range().key, watch.request.range_end) + ") of " + client_text(call);

@@ -10,7 +10,7 @@ namespace {
 Fact beginning_of(const Scene& scene, const Dialogue::Line& line) {
   const Dialogue::Watch& watch = *line.watch;
   Fact fact{scene.at.wall, scene.name, "watcher", watch_text(*line.call, watch), watch_fields(line)};
-  if (watch.id < 0) {
+  if (!watch.is_created) {
     fact.text += " is refused";
     return fact;
   }
@@ -67,12 +67,15 @@ void WatchQuestion::on_line(const Scene& scene, const Dialogue::Line& line, Reco
   Stream& stream = recording.streams[line.call->id];
   const WatchReport report = WatchReport::of(line.message.view());
   if (line.watch == nullptr) {
-    if (report.watch_id >= 0 || report.is_created) return;
-    for (auto& [id, watcher] : stream) on_response(watcher, scene.at.wall, report);
+    if (report.watch_id != -1 || report.is_created) return;
+    for (auto& [watch_id, watcher] : stream) on_response(watcher, scene.at.wall, report);
     return;
   }
-  auto found = stream.find(line.watch->id);
-  if (found == stream.end()) found = stream.emplace(line.watch->id, Followed{beginning_of(scene, line)}).first;
+  // A refusal ends at once, and must not end a watcher with the id -1.
+  std::int64_t id = line.watch->id;
+  while (!line.watch->is_created && stream.contains(id)) --id;
+  auto found = stream.find(id);
+  if (found == stream.end()) found = stream.emplace(id, Followed{beginning_of(scene, line)}).first;
   if (const std::string why = end_of_watch(line, report); !why.empty()) {
     end(found->second, {scene.at.wall, scene.name, "canceled", "ends: " + why, JsonFields().text("reason", why)});
     stream.erase(found);

@@ -1,4 +1,5 @@
-"""Random histories get the same answers from MetaStore and from etcd: responses, errors, revisions and streams."""
+"""Random histories get the same answers from MetaStore and from etcd: responses, errors, revisions and streams.
+The checker's oracles must accept each history."""
 
 import argparse
 import collections
@@ -11,9 +12,9 @@ import unittest
 
 from tests.integration.drawn_history import History
 from tests.integration.drawn_requests import REQUEST_BYTES_MAX
-from tests.integration.servers import Cluster, Server, version_of
+from tests.integration.servers import KEEPS_STATE, Cluster, Server, version_of
 from tests.integration.transports import Grpc, Json, methods_of
-from tests.options import DESCRIPTORS, ETCD, METASTORE
+from tests.options import DESCRIPTORS, ETCD, METASTORE, SIMULATOR
 
 FLAGS = ["--unsafe-no-fsync", "--heartbeat-interval=20", "--election-timeout=100",
          f"--max-request-bytes={REQUEST_BYTES_MAX}"]
@@ -62,6 +63,11 @@ def main():
             except AssertionError as difference:
                 print(f"seed {seed} differs: {difference}")
                 counts["differences"] += 1
+            if KEEPS_STATE:
+                servers[0].terminate()
+                replay = subprocess.run([SIMULATOR, "replay", servers[0].data_directory], capture_output=True,
+                                        text=True, check=False)
+                assert replay.returncode == 0, f"the replay of seed {seed} fails:\n{replay.stdout}{replay.stderr}"
             counts += history.counts
         print(f"up to seed {seed}:", ", ".join(f"{count} {what}" for what, count in counts.items()), flush=True)
     return counts["differences"] > 0

@@ -22,6 +22,7 @@ class Draws(random.Random):
     revision = 1
     compacted = 0
     for_old = False  # etcd 3.4 and 3.5 do not check sort options or negative start revisions.
+    for_etcd = True
 
     def chance(self, percent):
         return self.random() * 100 < percent
@@ -93,7 +94,7 @@ class Draws(random.Random):
         if kind < 85:
             request = self.delete()
             # etcd misses that a delete without an end covers a put of the same transaction, and crashes on some.
-            if request.get("range_end") == ALL["range_end"]:
+            if self.for_etcd and request.get("range_end") == ALL["range_end"]:
                 del request["range_end"]
             return {"request_delete_range": request}
         return {"request_txn": self.txn(depth - 1)} if kind < 99 and depth > 0 else {}

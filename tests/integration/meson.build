@@ -20,14 +20,14 @@ grpc_python = find_program('/usr/bin/python3', 'python3')
 differential = [python_test.full_path(), files('differential_test.py')]
 foreach name, options : {'gRPC': [], 'JSON': ['--json']}
   test('differential, current etcd by ' + name, grpc_python, kwargs: ecosystem,
-    args: [differential, current_etcd, '--seeds', '1', '20', options], depends: [metastore, descriptors])
+    args: [differential, current_etcd, '--seeds', '1', '20', options], depends: [metastore, metastore_sim, descriptors])
 endforeach
 foreach engine, suite : {'lmdb': quick, 'memory': slow}
   env = engines[engine]
   test('etcdctl session, ' + engine, python_test, args: files('etcdctl_session_test.py'), env: env, kwargs: suite,
     depends: metastore)
   test('differential, ' + engine, grpc_python, args: differential, env: env, kwargs: suite,
-    depends: [metastore, descriptors])
+    depends: [metastore, metastore_sim, descriptors])
   # With the memory engine, the tests that restart a member do not exist.
   test('cluster, ' + engine, python_test, args: files('cluster_test.py'), env: env, kwargs: slow,
     depends: [metastore, grpc_client])
@@ -85,6 +85,8 @@ test('older etcd', python_test, args: files('older_etcd_test.py'), kwargs: slow,
 test('sick member', python_test, args: files('sick_member_test.py'), kwargs: slow, depends: [metastore, metastore_sim])
 test('root password', python_test, args: files('root_password_test.py'), kwargs: slow, depends: metastore)
 test('age', python_test, args: files('age_test.py'), kwargs: slow, depends: [metastore, metastore_sim, load_client])
+test('false alarms', grpc_python, args: [python_test.full_path(), files('false_alarms_test.py')], kwargs: slow,
+  depends: [metastore, metastore_sim, descriptors])
 test('follow', python_test, args: files('follow_test.py'), kwargs: slow, depends: [metastore, metastore_sim])
 test('shrink, traces', python_test, args: files('shrink_test.py'), kwargs: quick, depends: [metastore, metastore_sim])
 test('explain', python_test, args: files('explain_test.py'), kwargs: quick, priority: 1,

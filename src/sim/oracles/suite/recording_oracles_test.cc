@@ -408,5 +408,18 @@ TEST_CASE("a range with an empty start excuses no wrong decision on a read") {
   member.expect(Oracle::exact_permissions, "is denied, though it is permitted");
 }
 
+TEST_CASE("a transaction may delete a key and create it again") {
+  RecordedClusterOracle cluster;
+  Recorded member(cluster);
+  member.ask(Put{"a", "old"});
+  WatchSession session;
+  session.keys = all_keys();
+  session.wants_previous = true;
+  member.watch(session);
+  member.ask(Txn{{}, {Delete{all_keys()}, Put{"a", "new"}}, {}});
+  CHECK(member.found == "");
+  CHECK(member.oracles->checked().events == 2);
+}
+
 }  // namespace
 }  // namespace metastore::sim::recording_oracles_test

@@ -274,7 +274,9 @@ Breach RecordedWatchOracle::check_previous(const Watcher& watcher, const WatchEv
   // The previous value may have been compacted, even before the expected state began.
   if (revision <= (event.previous == nullptr ? expected_state_.compacted() : expected_state_.oldest_revision()))
     return {};
-  const std::optional<KeyValue> due = expected_state_.model().find(event.kv->key, revision - 1);
+  // A put that creates its key has none, even if the same transaction has deleted the key.
+  const std::optional<KeyValue> due =
+      event.kv->version == 1 ? std::nullopt : expected_state_.model().find(event.kv->key, revision - 1);
   const std::optional<KeyValue> sent =
       event.previous != nullptr ? std::optional(abridged(*event.previous)) : std::nullopt;
   if (sent == due) return {};
