@@ -18,7 +18,7 @@ std::vector<mvcc::QuotaRule> quota_rules_of(const Tuning& tuning) {
     rules.push_back({"lock/", true, counts_keys, limit / 2 + 1});
     rules.push_back({"key/1", false, counts_keys, limit / 2 + 1});
   }
-  if (rules.empty()) return rules;
+  if (rules.empty()) return tuning.quota_rules;
   // The checkup expects that its writes succeed.
   for (const char* prefix : {"~e/", "~l/", "~m/", "~p/"}) rules.push_back({prefix, false, true, INT64_MAX});
   return rules;

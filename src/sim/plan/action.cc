@@ -362,17 +362,8 @@ std::string action_text(const ActionKind& kind) { return visit(ActionPrinter(), 
 
 std::optional<ActionKind> parse_action(const std::vector<std::string>& words, std::string& reason) {
   WordReader reader(words);
-  const std::string verb = words.empty() ? "" : words.front();
-  constexpr std::string_view requests[] = {"put",    "range",  "delete",       "txn",       "compact",
-                                           "grant",  "revoke", "time_to_live", "leases",    "hash_kv",
-                                           "alarms", "disarm", "defragment",   "hash_state"};
-  std::optional<ActionKind> action;
-  if (std::find(std::begin(requests), std::end(requests), verb) != std::end(requests)) {
-    action = parse_ask(reader);
-  } else {
-    reader.take();
-    action = parse_with(verb, reader);
-  }
+  std::optional<ActionKind> action = parse_with(reader.take(), reader);
+  if (!action) action = parse_ask(reader = WordReader(words));
   if (action && !reader.is_wrong() && reader.is_empty()) return action;
   reason = "it is not a valid action";
   if (action && !reader.is_empty()) reason += "; check the word " + quoted_word(reader.peek());

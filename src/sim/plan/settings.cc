@@ -43,6 +43,8 @@ void visit_tuning(AnyTuning& tuning, Field&& field) {
   field("heals_quota", "`--auto-disarm-nospace`", tuning.heals_quota);
   field("prefix_keys", "`--prefix-quotas`: keys in each prefix of the workload; 0: no quota", tuning.prefix_keys);
   field("prefix_bytes", "`--prefix-quotas`: bytes in each prefix of the workload; 0: no quota", tuning.prefix_bytes);
+  field("quota_rules", "`--prefix-quotas` without the two above: four words a rule, as in `a/ each keys 5`",
+        tuning.quota_rules);
   field("without_quotas", "the machine that lacks `--prefix-quotas`; 0: none", tuning.without_quotas);
   field("has_eager_progress", "members send progress notifications eagerly", tuning.has_eager_progress);
   field("skips_pre_vote", "`--pre-vote=false`", tuning.skips_pre_vote);
@@ -209,6 +211,14 @@ std::string setting_text(Number number) {
 }
 
 std::string setting_text(Duration duration) { return duration_text(duration); }
+std::string setting_text(const std::vector<mvcc::QuotaRule>& rules) {
+  std::string text;
+  for (const mvcc::QuotaRule& rule : rules) {
+    text += " " + quoted_word(rule.prefix) + (rule.is_for_children ? " each" : " one") +
+            (rule.counts_keys ? " keys " : " bytes ") + std::to_string(rule.limit);
+  }
+  return text.empty() ? "none" : text.substr(1);
+}
 
 template <std::size_t size>
 std::string setting_text(const std::array<std::uint32_t, size>& weights, Names names) {
@@ -253,6 +263,17 @@ struct Reader {
     const auto duration = parse_duration(*text);
     if (!duration) wrong = std::string(name);
     place = duration.value_or(place);
+  }
+  void operator()(std::string_view name, std::vector<mvcc::QuotaRule>& rules) {
+    const auto text = take(name);
+    if (!text) return;
+    rules.clear();
+    const std::vector<std::string> words = split_words(*text);
+    for (std::size_t i = 0; i + 3 < words.size(); i += 4) {
+      const std::int64_t limit = std::max<std::int64_t>(parse_integer(words[i + 3]).value_or(0), 1);
+      rules.push_back({words[i], words[i + 1] == "each", words[i + 2] == "keys", limit});
+    }
+    if (split_words(setting_text(rules)) != words) wrong = std::string(name);
   }
   template <std::size_t size>
   void operator()(std::string_view name, std::array<std::uint32_t, size>& weights, Names names) {

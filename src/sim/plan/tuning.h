@@ -3,8 +3,10 @@
 #define METASTORE_SIM_PLAN_TUNING_H_
 
 #include <cstdint>
+#include <vector>
 
 #include "core/base/time.h"
+#include "core/mvcc/quota_rule.h"
 
 namespace metastore::sim {
 
@@ -30,7 +32,8 @@ struct Tuning {
   bool has_root_password = false;  ///< Each member has another one.
   std::uint64_t prefix_keys = 0;   ///< The quota of each prefix of the workload. 0: none.
   std::uint64_t prefix_bytes = 0;
-  std::uint64_t without_quotas = 0;  ///< The machine that lacks --prefix-quotas.
+  std::vector<mvcc::QuotaRule> quota_rules = {};  ///< Of a recorded member. Not drawn.
+  std::uint64_t without_quotas = 0;               ///< The machine that lacks --prefix-quotas.
   bool has_eager_progress = false;
   bool skips_pre_vote = false;
   bool skips_reconfig_check = false;

@@ -11,6 +11,7 @@ struct Relabeling {
   using Texts = std::map<std::string, std::string>;
   bool keeps_sizes;
   bool keeps_high_bytes;
+  bool keeps_slashes = false;  ///< They separate the children of a quota.
 
   void apply(const std::vector<std::string*>& places) const {
     // As the end of a range, one zero byte has a meaning of its own.
@@ -25,13 +26,18 @@ struct Relabeling {
     if (begin->first.size() == depth) (begin++)->second = prefix;
     std::map<int, Texts::iterator> last_by_byte;
     for (auto text = begin; text != end; ++text) last_by_byte[static_cast<std::uint8_t>(text->first[depth])] = text;
-    int rank = last_by_byte.size() <= 26 ? 'a' : 1;
+    const int first_rank = last_by_byte.size() <= 26 ? 'a' : 1;
+    int rank = keeps_slashes ? 1 : first_rank;
     for (const auto& [byte, last] : last_by_byte) {
+      if (keeps_slashes && byte >= '/') rank = byte == '/' ? byte : std::max({rank, first_rank, '/' + 1});
       if (keeps_high_bytes && byte > 127) rank = std::max(rank, byte == 255 ? 255 : 128);
       const std::string& first = begin->first;
       const auto shared = static_cast<std::size_t>(std::ranges::mismatch(first, last->first).in1 - first.begin());
       std::string longer = prefix + static_cast<char>(byte == 0 ? 0 : rank++);
-      if (keeps_sizes) longer.resize(shared, 'x');
+      for (std::size_t i = depth + 1; i < shared; ++i) {
+        const bool is_slash = keeps_slashes && first[i] == '/';
+        if (is_slash || keeps_sizes || longer.back() == '/') longer += is_slash ? '/' : 'x';
+      }
       label(begin, std::next(last), shared, longer);
       begin = std::next(last);
     }
@@ -74,7 +80,10 @@ void anonymize(Draft& draft, bool keeps_shape) {
     if (fields.watcher != nullptr) watchers.push_back(fields.watcher);
     if (fields.caller != nullptr) tokens.push_back(&fields.caller->token);
   }
-  Relabeling{keeps_shape, keeps_shape}.apply(keys);
+  Plan plan = *draft.plan();
+  for (mvcc::QuotaRule& rule : plan.tuning.quota_rules) keys.push_back(&rule.prefix);
+  Relabeling{keeps_shape, keeps_shape, !plan.tuning.quota_rules.empty()}.apply(keys);
+  draft.settings = Draft::of(plan, {}).settings;
   Relabeling{true, keeps_shape}.apply(values);
   rename(users, "user-");
   rename(roles, "role-");

@@ -188,6 +188,43 @@ TEST_CASE("an anonymized draft has no text and no id of the original, and all of
   }
 }
 
+TEST_CASE("the prefixes of quotas become anonymous, and keep their keys and children") {
+  Draft draft = draft_of({"quota_rules=SECRET/ each keys 2 SECRET/ann/ one bytes 900"},
+                         {"put SECRET/ann/one", "put SECRET/ann/two", "put SECRET/anna/one", "put SECRET/bob"});
+  anonymize(draft, false);
+  CHECK(draft.settings == std::vector<std::string>{"quota_rules=a/ each keys 2 a/a/ one bytes 900"});
+  std::vector<std::string> keys;
+  for (DraftStep& step : draft.steps) keys.push_back(*ActionFields(step.action.kind).keys.front());
+  CHECK(keys == std::vector<std::string>{"a/a/a", "a/a/b", "a/aa/x", "a/b"});
+}
+
+template <typename... Kinds>
+std::vector<Variant<Kinds...>> one_of_each(const Variant<Kinds...>&) {
+  return {Kinds{}...};
+}
+
+TEST_CASE("every action survives writing and reading") {
+  std::vector<ActionKind> actions = one_of_each(ActionKind());
+  get_as<BreakDisk>(actions[ActionKind::index_of<BreakDisk>]).fault = static_cast<DiskFault>(1);
+  for (const Request& request : one_of_each(Request())) actions.emplace_back(Ask{.request = request});
+  for (const int bits : {0, 1, 2, 3}) actions.emplace_back(Ask{.request = Alarm{1, bits % 2 == 1, bits > 1}});
+  const auto add_kinds = [&]<typename Some>(Some last) {
+    for (int i = 0; i <= static_cast<int>(last.kind); ++i)
+      actions.emplace_back(Some{.kind = static_cast<typename Some::Kind>(i)});
+  };
+  add_kinds(UseCopy{.kind = UseCopy::Kind::stop});
+  add_kinds(LoseDisk{.kind = LoseDisk::Kind::undo_damage});
+  add_kinds(ChangeMembers{.kind = ChangeMembers::Kind::move});
+  add_kinds(CallLockService{.kind = CallLockService::Kind::cancel});
+  for (int i = static_cast<int>(kv::Method::auth_enable); kv::is_auth(static_cast<kv::Method>(i)); ++i)
+    actions.emplace_back(CallAuth{static_cast<kv::Method>(i)});
+  for (const ActionKind& action : actions) {
+    const ActionKind read = actions_of({action_text(action)}).front().kind;
+    CHECK(read.index() == action.index());
+    CHECK(action_text(read) == action_text(action));
+  }
+}
+
 }  // namespace
 
 }  // namespace metastore::sim

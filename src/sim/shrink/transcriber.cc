@@ -25,11 +25,24 @@ Plan recorded_plan(const Config& config) {
   plan.checkpoint_interval = config.checkpoint_interval;
   plan.watch_progress_interval = config.watch_progress_interval;
   plan.token_ttl = config.token_ttl;
+  plan.quota_bytes = config.quota_bytes;
+  plan.retention_period = config.retention.period;
+  plan.retention_revisions = config.retention.revisions;
   plan.tuning = {.compaction_pause = config.compaction_pause,
                  .checkpoint_records = config.checkpoint_records,
+                 .checks_at_start = config.corruption_checks.at_start,
+                 .check_interval = config.corruption_checks.interval,
+                 .compaction_check_interval = config.corruption_checks.compaction_interval,
+                 .is_unhealthy_in_defragment = config.is_unhealthy_in_defragment,
                  .prefers_revocations = config.prefers_revocations,
                  .has_fast_keep_alives = config.has_fast_keep_alives,
-                 .has_eager_progress = config.has_eager_progress};
+                 .heals_quota = config.heals_quota,
+                 .avoids_sick_members = config.avoids_sick_members,
+                 .quota_rules = config.prefix_quotas,
+                 .has_eager_progress = config.has_eager_progress,
+                 .skips_pre_vote = !config.pre_vote,
+                 .skips_reconfig_check = !config.strict_reconfig_check,
+                 .max_learners = config.max_learners};
   // One client must keep the pace of all recorded ones.
   plan.disk.work_min = plan.network.delay_min = plan.peers.network.delay_min = Duration::microseconds(10);
   plan.disk.work_max = plan.network.delay_max = plan.peers.network.delay_max = Duration::microseconds(10);
