@@ -225,6 +225,11 @@ class Server {
     std::string text;
     if (const Step read = net::read_key_file(path, text); !read) return "--initial-root-password-file: " + read.error();
     const Step parsed = read_password(std::move(text), root_password_);
+    if (trimmed(root_password_) != root_password_) {
+      logger_.log({{LogLevel::warn,
+                    "the root password begins or ends with a space, which a login must have too",
+                    {{"path", path}}}});
+    }
     return parsed ? parsed : "--initial-root-password-file: " + path + " " + parsed.error();
   }
 

@@ -27,6 +27,11 @@ RESTORED_REVISION = "metastore/restored-revision"
 # While the config map has this annotation, the chart refuses an upgrade.
 RESTORE_UNFINISHED = "metastore/restore-unfinished"
 REVISION_BUMP = 1_000_000_000
+OPEN_WARNING = """WARNING: authentication is off in this backup, so everyone is served, in spite of rootPassword.
+To enable it, run these commands, and enter the password of the secret:
+  etcdctl user add root
+  etcdctl user grant-role root root
+  etcdctl auth enable"""
 
 
 class Failure(Exception):
@@ -242,6 +247,7 @@ def restore(release: Release, options: argparse.Namespace) -> None:
         raise Failure("a restore puts only the data directory aside; take --wal-dir out of the values first")
     unfinished = release.how_to_start(is_restore_unfinished=True)
     advice = unfinished if RESTORE_UNFINISHED in release.annotations else "No member's data was changed."
+    is_opened = False
     try:
         with contextlib.ExitStack() as stack:
             jobs = {member: stack.enter_context(release.job(member)) for member in release.members}
@@ -266,6 +272,7 @@ def restore(release: Release, options: argparse.Namespace) -> None:
             restored = int(report.removeprefix("Revision ").partition(",")[0])
             # If members start between two replacements, the former majority undoes the restore.
             advice = unfinished
+            is_opened = "\nAuthentication is off." in report and release.flag("initial-root-password-file", "") != ""
             release.annotate(f"{RESTORED_REVISION}={max(earlier, restored)}", f"{RESTORE_UNFINISHED}=true")
             release.scale(0)
             release.wait("all members to stop", lambda: not release.pods())
@@ -278,6 +285,8 @@ def restore(release: Release, options: argparse.Namespace) -> None:
         release.wait("all members to be ready", lambda: release.ready_count() == len(jobs))
     finally:
         say(advice)
+        if is_opened:
+            say(OPEN_WARNING)
 
 
 def save(release: Release, options: argparse.Namespace) -> None:

@@ -42,8 +42,8 @@ class RootPassword(unittest.TestCase):
         for member in cluster.members:
             member.start(wait=False)
         wait_until(lambda: "m3 (lacks the flag)" in first.log())
-        statuses = [HttpClient(self, probes).request("GET", page)[0] for page in ("/livez", "/readyz")]
-        self.assertEqual(statuses, [200, 503])
+        for page, status in ("/livez", 200), ("/health?serializable=true", 200), ("/readyz", 503), ("/health", 503):
+            self.assertEqual(HttpClient(self, probes).request("GET", page)[0], status, page)
         last.arguments += self.flags(b"secret of m3")
         self.restart(last)
         self.assertFalse(any(map(self.is_open, cluster.members)))
@@ -64,6 +64,29 @@ class RootPassword(unittest.TestCase):
             self.restart(member)
             self.assertTrue(self.is_open(member))
             self.assertEqual(member.log().count(IGNORED), count)
+            metrics = HttpClient(self, member.endpoint).request("GET", "/metrics")[1]
+            self.assertIn(b"\nmetastore_root_password_unused 1", metrics)
+
+    def with_config_file(self, line, flags):
+        member = Server(METASTORE)
+        file = Path(member.directory, "member.yaml")
+        file.write_text("".join(flag[2:].replace("=", ": ", 1) + "\n" for flag in member.command()[1:]) + line)
+        member.arguments = [f"--config-file={file}", *flags]
+        return member
+
+    def test_the_flag_works_beside_a_config_file(self):
+        with self.with_config_file("", self.flags(b"word \n")) as member:
+            self.assertFalse(self.is_open(member))
+            self.assertTrue(self.logs_in(member, "word "))
+            self.assertIn("ends with a space", member.log())
+
+    def test_each_form_of_an_empty_path_gets_a_warning(self):
+        flag = ["--initial-root-password-file="]
+        for member in (Server(METASTORE, flag), self.with_config_file("", flag),
+                       self.with_config_file("initial-root-password-file:", []),
+                       Server(METASTORE, environment={"METASTORE_INITIAL_ROOT_PASSWORD_FILE": ""})):
+            with member:
+                self.assertIn("serves without a login", member.log())
 
     def test_a_cluster_that_has_taken_a_write_is_not_changed(self):
         for route, request in (("kv/put", {"key": b64("a")}), ("auth/user/add", {"name": "root", "password": "own"}),

@@ -47,6 +47,7 @@ CASES = [
     ("SickMember", {"metastore_sends_clients_away": "0 1 0"}, [1], [0, 2]),
     ("SickMember", {"metastore_sends_clients_away": "0x30",
                     'metastore_health_actions_total,action="hand_over"': "0x4 1x25"}, [5, 15], [4, 25]),
+    ("AuthenticationOff", {"metastore_root_password_unused": "0 1x3 0"}, [3], [2, 5]),
     ("GuaranteeViolated", {'metastore_checker_violations_total,oracle="kv/members-agree"': "0 1 0"}, [1], [0, 2]),
     ("CheckerStopped", {"metastore_checker_updated_timestamp_seconds": "0+60x9 540x19 1800"}, [20], [9, 19, 30]),
     ("CheckerStopped", {"metastore_checker_covered_timestamp_seconds": "0+60x9 540x19 1800"}, [25], [9, 24, 30]),

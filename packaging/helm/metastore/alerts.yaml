@@ -75,6 +75,13 @@ groups:
             The {{ $labels.kind }} certificate of {{ $labels.instance }} for {{ $labels.use }} traffic has less than
             14 days left.
           runbook_url: docs/operating/incidents.md#a-certificate-expires
+      - alert: MetaStoreAuthenticationOff
+        expr: metastore_root_password_unused{job!=""} == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} was given a root password, but authentication is off."
+          runbook_url: docs/operating/incidents.md#authentication-is-off
       - alert: MetaStoreSickMember
         expr: >-
           max without (action) (metastore_sends_clients_away{job!=""}

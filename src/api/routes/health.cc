@@ -58,7 +58,7 @@ HealthCheck HealthCheck::begin_health(std::string_view target, const port::Membe
     health.reason_ = "MEMORY FULL";
   } else if (!is_serializable && !facts.has_leader()) {
     health.reason_ = "RAFT NO LEADER";
-  } else if (!is_serializable && facts.sends_clients_away()) {
+  } else if (!is_serializable && (facts.sends_clients_away() || !facts.has_started())) {
     health.reason_ = "CANNOT SERVE";
   } else {
     health.results_.push_back({is_serializable ? Check::serializable_read : Check::linearizable_read, {}});

@@ -128,7 +128,13 @@ Result<Flags, Exit> flags_of_file(const Flags& typed, std::string_view text) {
   // etcd demands this flag beside --listen-client-urls only on the command line.
   if (flags.given.contains("listen-client-urls")) flags.given.insert("advertise-client-urls");
   for (const std::string_view flag : typed.given) {
-    if (flag != "config-file") flags.warnings.push_back("--" + std::string(flag) + " is ignored beside --config-file");
+    // To ignore this one would leave a new cluster open.
+    if (flag == "initial-root-password-file" && flags.initial_root_password_file.empty()) {
+      flags.initial_root_password_file = typed.initial_root_password_file;
+      flags.given.insert(flag);
+    } else if (flag != "config-file") {
+      flags.warnings.push_back("--" + std::string(flag) + " is ignored beside --config-file");
+    }
   }
   return flags;
 }

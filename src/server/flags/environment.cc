@@ -123,7 +123,13 @@ class Reader {
 }  // namespace
 
 Status<std::string> read_environment(std::span<const std::string_view> environment, Flags& flags) {
-  return Reader(environment, flags).read();
+  Status<std::string> status = Reader(environment, flags).read();
+  // Like the empty flag, an empty variable gets a warning.
+  for (const std::string_view prefix : {own_prefix, etcd_prefix}) {
+    if (std::ranges::count(environment, cli::variable_of(prefix, "initial-root-password-file") + "=") > 0)
+      flags.given.insert("initial-root-password-file");
+  }
+  return status;
 }
 
 }  // namespace metastore::server

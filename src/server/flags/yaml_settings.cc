@@ -111,7 +111,7 @@ struct YamlWalk {
       if (!text) return text.error();
       setting.value += (setting.value.empty() ? "" : ",") + std::string(text.value());
     }
-    if (setting.value.empty()) return Done{};
+    if (setting.value.empty() && setting.key != "initial-root-password-file") return Done{};
     if (setting.key.empty()) return setting.about("expected settings of the form 'name: value'");
     settings.push_back(std::move(setting));
     return Done{};
