@@ -109,6 +109,8 @@ class Parser {
   }
 
   void read_variables(std::span<const std::string_view> environment) {
+    // Such a command connects to nothing.
+    if (arguments_.has("data-dir")) return;
     for (const FlagRow* row : flags_of(command_)) {
       if (row->prefix != "ETCDCTL_" || arguments_.has(row->name)) continue;
       const std::string variable = variable_of(row->prefix, row->name);

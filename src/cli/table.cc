@@ -63,8 +63,8 @@ constexpr FlagRow new_member[] = {
     {text, "initial-advertise-peer-urls", "URLS", "http://localhost:2380", "Peer URLs of the new member."},
     {text, "initial-cluster-token", "TEXT", "etcd-cluster", "Part of the new cluster's ids."}};
 constexpr FlagRow save[] = {
-    {text, "data-dir", "DIR", "",
-     "Data directory of a stopped member. For a running member, use 'etcdctl snapshot save'."},
+    {text, "data-dir", "DIR", "", "Data directory of a stopped member. With it, variables are ignored."},
+    {number, "keep", "N", "", "With --endpoints: add time and revision to the name, and keep the newest N such files."},
     wal_dir,
     {boolean, "salvage", "", "", "Save the newest consistent state of damaged files, which are only read."}};
 constexpr FlagRow status[] = {skip_hash_check, write_out("simple|json|table|fields", "Output format, as in etcdutl.")};
@@ -254,8 +254,9 @@ constexpr CommandRow commands[] = {
      {undo, json, connection}},
 
     {server, "snapshot", "", "", "Save, check or restore a backup."},
-    {server, "snapshot save", "FILE", "--data-dir DIR", "Back up a stopped member.", "",
-     "PROGRAM snapshot save backup.db --data-dir default.metastore", {save, json}},
+    {server, "snapshot save", "FILE", "(--endpoints URLS | --data-dir DIR)", "Back up a running or stopped member.",
+     "It takes the first endpoint that passes a linearizable read. With --keep, it fails if the revision has fallen.",
+     "PROGRAM snapshot save backup.db --data-dir default.metastore", {save, json, connection}},
     {server, "snapshot status", "FILE", "", "Check a backup, and show its hash, revision, keys and size.", "",
      "PROGRAM snapshot status backup.db -w table", {status}},
     {server, "snapshot restore", "FILE", "", "Make a member of a new cluster from a backup.",

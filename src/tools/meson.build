@@ -16,6 +16,7 @@ program_sources += files(
   'pod_command_posix.cc', 'preflight_asio.cc', 'simulator_posix.cc', 'trace_commands_posix.cc', 'wal_command_posix.cc',
   'archive/archive_command_posix.cc',
   'backup/as_owner_posix.cc', 'backup/backup_commands_posix.cc', 'backup/stopped_member_posix.cc',
+  'backup/running_member_asio.cc', 'client/cluster_client_asio.cc',
   'client/client_networks_asio.cc', 'terminal/progress_lines_posix.cc', 'top/top_command_asio.cc',
   'top/top_screen.cc', 'undo/cluster_asio.cc', 'undo/sources_asio.cc', 'undo/undo_command_asio.cc',
   'undo/warnings_asio.cc', 'terminal/keyboard_posix.cc',

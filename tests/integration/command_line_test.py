@@ -162,7 +162,7 @@ class Table(Shell):
                 ("metastore snapshot", 2, "save, status or restore"),
                 ("metastore archive exprot a --to 1", 2, "'metastore archive export'"),
                 ("metastore archive export a b", 2, "needs --to"),
-                ("metastore snapshot save f", 2, "etcdctl snapshot save"),
+                ("metastore snapshot save f", 2, "give --endpoints"),
                 ("metastore snapshot save - --data-dir d", 2, "'-' does not stand for standard input or output"),
                 ("metastore wal dump", 2, "exactly one argument (DIR)"),
                 ("metastore wal dump -- --help", 1, "--help"),

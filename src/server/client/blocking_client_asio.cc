@@ -60,11 +60,13 @@ Status<CallFailure> BlockingClient::read_stream(const StreamWish& wish, const st
   if (!http2_.usable()) return closed_by_server();
   const auto stream = http2_.open(wish.path, std::nullopt, metadata_);
   http2_.send(stream, Bytes::copy_of(wish.request));
+  const bool is_finite = wish.reminder.empty();
+  if (is_finite) http2_.end(stream);
   Instant reminder_due = loop_.now() + wish.period;
   Instant deadline = loop_.now() + wish.silence_max;
   for (bool wants_more = true; wants_more;) {
     if (failure_ || loop_.now() >= deadline) return failure();
-    if (!wait(reminder_due) && !failure_) {
+    if (!wait(is_finite ? deadline : reminder_due) && !failure_ && !is_finite) {
       http2_.send(stream, Bytes::copy_of(wish.reminder));
       reminder_due = loop_.now() + wish.period;
     }
@@ -74,7 +76,7 @@ Status<CallFailure> BlockingClient::read_stream(const StreamWish& wish, const st
     }
     if (results_.empty()) continue;
     const api::CallResult end = std::exchange(results_, {}).front();
-    if (!wants_more) return Done{};
+    if (!wants_more || (is_finite && end.code == StatusCode::ok)) return Done{};
     return end.code == StatusCode::ok ? CallFailure{.text = "the server ended the stream"}
                                       : CallFailure{end.code, end.text};
   }

@@ -33,7 +33,7 @@ struct CallFailure {
 struct StreamWish {
   std::string_view path;
   std::string request;
-  std::string reminder;  ///< A request that is sent after each `period`.
+  std::string reminder;  ///< A request that is sent after each `period`. Without one, the server ends the stream.
   Duration period;
   Duration silence_max;  ///< The stream fails after this time without a response.
 };

@@ -31,6 +31,7 @@
 #include "storage/posix/files_posix.h"
 #include "storage/recovery.h"
 #include "tools/backup/as_owner_posix.h"
+#include "tools/backup/running_member_asio.h"
 #include "tools/backup/stopped_member_posix.h"
 #include "tools/terminal/progress_lines_posix.h"
 
@@ -213,13 +214,16 @@ cli::Exit run_backup_command(cli::Arguments& arguments) {
     const StorageResult<std::string> text = run_status(arguments, progress);
     return text ? cli::Exit{0, text.value()} : cli::failed(text.error().message());
   }
+  // A write beyond the file size limit is an error, not a signal.
+  std::signal(SIGXFSZ, SIG_IGN);
+  if (command == "save" && arguments.text("data-dir").empty()) return save_running_member(arguments);
+  if (arguments.has("endpoints") || arguments.has("keep"))
+    return arguments.refuse("--endpoints and --keep do not work with --data-dir");
   if (arguments.has("mark-compacted") && arguments.has("bump-revision") &&
       arguments.is_on("mark-compacted") != (arguments.number("bump-revision") > 0))
     return arguments.refuse("--mark-compacted is required if --bump-revision > 0, and not allowed otherwise");
   const Result<server::Configuration, cli::Exit> configuration = configure_offline(arguments);
   if (!configuration) return configuration.error();
-  // A write beyond the file size limit is an error, not a signal.
-  std::signal(SIGXFSZ, SIG_IGN);
   const auto run = command == "restore"   ? run_restore
                    : command == "migrate" ? run_migrate
                    : command == "save"    ? run_save

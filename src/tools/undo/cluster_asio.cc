@@ -18,28 +18,14 @@ constexpr std::int64_t first_page_keys = 16;
 /// Pages grow while they are smaller than this, up to so many keys. Larger ones would not be faster.
 constexpr std::size_t small_page_bytes = 1 << 20;
 constexpr std::int64_t page_keys_max = 4'096;
-/// Rounds through all endpoints, and the pause between two. Together they outlast an election.
-constexpr std::size_t rounds_max = 10;
-constexpr Duration round_pause = Duration::milliseconds(500);
 /// How often a watch asks whether it has all events. etcd drops the question while the answer is no.
 constexpr Duration progress_period = Duration::milliseconds(200);
 /// A watch sends nothing while the member searches its history. Five million changes take about a second.
 constexpr Duration search_time_max = Duration::seconds(60);
 
-bool is(const server::CallFailure& failure, ErrorCode code) { return failure.text == text(code); }
-
 bool is_too_large(const server::CallFailure& failure) {
   return is(failure, ErrorCode::request_too_large) || failure.text.find("larger than max") != std::string::npos;
 }
-
-/// Whether another member, a new token or a later attempt may succeed.
-bool is_passing(const server::CallFailure& failure) {
-  return failure.code == StatusCode::unavailable || failure.code == StatusCode::deadline_exceeded ||
-         is(failure, ErrorCode::learner) || is(failure, ErrorCode::too_many_requests) ||
-         is(failure, ErrorCode::invalid_auth_token) || is(failure, ErrorCode::auth_old_revision);
-}
-
-server::CallFailure foreign_answer() { return {StatusCode::internal, "the answer is not of etcd's API"}; }
 
 /// Earlier releases of etcd report a watch's progress before its events (etcd issue 15220), or never (17507).
 bool has_sound_watches(std::string_view text) {
@@ -79,25 +65,9 @@ void add_write(const Write& write, etcdserverpb::TxnRequest& txn) {
 
 }  // namespace
 
-Cluster::Cluster(ClientSettings settings) : settings_(std::move(settings)), page_keys_(first_page_keys) {
-  settings_.tls.offers_http2 = true;
-}
-
-template <typename Request, typename Response>
-Status<server::CallFailure> Cluster::call(const std::string& method, const Request& request, Response& response) {
-  const auto bytes = client_->call("/etcdserverpb." + method, request.SerializeAsString(), settings_.command_timeout);
-  if (!bytes) return bytes.error();
-  if (!response.ParseFromArray(bytes.value().data(), static_cast<int>(bytes.value().size()))) return foreign_answer();
-  return Done{};
-}
-
-Status<server::CallFailure> Cluster::connect() {
-  const Url& url = settings_.endpoints[endpoint_];
-  client_ = std::make_unique<server::BlockingClient>(networks_.loop(), url, page_bytes_max);
-  if (auto connected = client_->connect(networks_.to(url), settings_.dial_timeout); !connected) return connected;
-  const Status<server::CallFailure> known = sign_in();
-  return known ? check_version() : known;
-}
+Cluster::Cluster(ClientSettings settings)
+    : ClusterClient(std::move(settings), page_bytes_max, [this] { return check_version(); }),
+      page_keys_(first_page_keys) {}
 
 Status<server::CallFailure> Cluster::check_version() {
   etcdserverpb::StatusResponse response;
@@ -109,50 +79,6 @@ Status<server::CallFailure> Cluster::check_version() {
                              "etcd " + response.version() +
                                  " cannot tell when a watch has all events, so an undo could miss "
                                  "deletions; it needs MetaStore, or etcd from 3.4.31 or 3.5.13 on"};
-}
-
-Status<server::CallFailure> Cluster::sign_in() {
-  if (settings_.user.empty()) {
-    if (!settings_.token.empty()) client_->set_token(settings_.token);
-    return Done{};
-  }
-  etcdserverpb::AuthenticateRequest request;
-  request.set_name(settings_.user);
-  request.set_password(*settings_.password);
-  etcdserverpb::AuthenticateResponse response;
-  const Status<server::CallFailure> known = call("Auth/Authenticate", request, response);
-  if (known) client_->set_token(response.token());
-  if (known || is(known.error(), ErrorCode::auth_not_enabled)) return Done{};
-  return known.error();
-}
-
-Status<server::CallFailure> Cluster::retry(const Attempt& attempt) {
-  const std::size_t endpoints = settings_.endpoints.size();
-  // A wrong address or a wrong certificate is reported at once.
-  const std::size_t attempts_max = endpoints * (has_answered_ ? rounds_max : 1);
-  for (std::size_t attempts = 1;; ++attempts) {
-    Status<server::CallFailure> status = client_ == nullptr ? connect() : Done{};
-    if (status) status = attempt();
-    has_answered_ = has_answered_ || status.ok();
-    if (status || !is_passing(status.error())) return status;
-    client_.reset();
-    if (attempts == attempts_max) return status;
-    endpoint_ = (endpoint_ + 1) % endpoints;
-    if (attempts % endpoints == 0) pause(round_pause);
-  }
-}
-
-std::string Cluster::sentence(const server::CallFailure& failure) const {
-  const bool may_lack_tls = !has_answered_ && failure.kind == server::CallFailure::Kind::closed_by_server;
-  const Url& url = settings_.endpoints[endpoint_];
-  // The errors of a connection attempt begin with the address.
-  const std::string place = failure.text.starts_with(address_text(url.host, url.port)) ? "" : to_string(url) + ": ";
-  return place + to_notation(failure.text) + (may_lack_tls ? "; does it expect TLS, or a certificate?" : "");
-}
-
-Step Cluster::open() {
-  if (std::ranges::none_of(settings_.endpoints, &Url::is_encrypted)) return Done{};
-  return networks_.open_tls(settings_.tls);
 }
 
 Answer<Revision> Cluster::current_revision(const std::string& key) {
@@ -229,12 +155,12 @@ Status<server::CallFailure> Cluster::watch(const KeySpan& span, Revisions wanted
   etcdserverpb::WatchRequest question;
   question.mutable_progress_request();
   const server::StreamWish wish{"/etcdserverpb.Watch/Watch", request.SerializeAsString(), question.SerializeAsString(),
-                                progress_period, std::max(search_time_max, settings_.command_timeout)};
+                                progress_period, std::max(search_time_max, settings().command_timeout)};
   storage::ProgressMeter searched(&progress, "searching the history",
                                   static_cast<std::uint64_t>(last.value() - first.value()));
   Revision reached = first;
   std::optional<server::CallFailure> refusal;
-  const auto status = client_->read_stream(wish, [&](BytesView message) {
+  const auto status = connection().read_stream(wish, [&](BytesView message) {
     etcdserverpb::WatchResponse response;
     if (!response.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
       refusal = foreign_answer();

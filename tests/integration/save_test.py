@@ -1,0 +1,69 @@
+"""`metastore snapshot save --endpoints`, which the chart's scheduled backups run."""
+
+import json
+import subprocess
+import unittest
+from pathlib import Path
+
+from tests.integration.http_client import HttpClient
+from tests.integration.servers import Cluster, Server, etcd_programs
+from tests.leftovers import temporary_directory
+from tests.options import ETCD, METASTORE
+from tests.waiting import wait_until
+
+
+class Save(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(temporary_directory()))
+
+    def snapshot(self, *words, status=0, **variables):
+        done = subprocess.run([METASTORE, "snapshot", *words, "-wjson"], cwd=self.folder, env=variables, text=True,
+                              capture_output=True, check=False)
+        self.assertEqual(done.returncode, status, done.stderr)
+        return done.stderr if status else json.loads(done.stdout)
+
+    def save(self, member, *words, **more):
+        return self.snapshot("save", "b.db", "--command-timeout=60s", "--dial-timeout=60s", *words,
+                             ETCDCTL_ENDPOINTS=member.endpoint, **more)
+
+    def names(self):
+        return {path.name for path in self.folder.iterdir()}
+
+    def test_root_saves_from_either_product(self):
+        for program in METASTORE, etcd_programs(ETCD)[0]:
+            with self.subTest(program), Server(program, ["--bcrypt-cost=4"]) as member:
+                http = HttpClient(self, member.endpoint)
+                for key in "abcdefgh":
+                    http.put_all([key], "v" * 1_000_000)
+                http.enable_auth("a/")
+                self.save(member, "--user=root:pass:word")
+                self.assertIn("permission denied", self.save(member, "--user=ann:pass:word", status=1))
+                self.assertEqual(self.names(), {"b.db"})
+                self.assertEqual(self.snapshot("status", "b.db")["revision"], 9)
+
+    def test_a_series_loses_only_its_oldest_files_and_none_to_an_empty_cluster(self):
+        others = {"b.db", "b-x-20200101T000000Z-r1.db", "b-20200101T000000Z-r1.db.gz", "b-20200101T000000Z-r1-own.db"}
+        for name in *others, "b-unfinished.db.part", "b-29990101T000000Z-r1.db":
+            (self.folder / name).touch()
+        with Server(METASTORE) as member:
+            http = HttpClient(self, member.endpoint)
+            saved = [http.put_all(["k"]) and self.save(member, "--keep=2")["file"] for _ in range(3)]
+        with Server(METASTORE) as empty:
+            self.assertIn("has fallen to 1", self.save(empty, "--keep=1", status=1))
+        self.assertEqual(self.names(), others | set(saved[1:]))
+
+    def test_a_member_without_a_quorum_is_passed_over(self):
+        with Cluster(METASTORE, 2) as cluster, Server(METASTORE) as serving:
+            stale, lost = cluster.members
+            lost.kill()
+            wait_until(lambda: HttpClient(self, stale.endpoint).request("GET", "/health")[0] != 200)
+            revision = HttpClient(self, serving.endpoint).put_all(["k"])
+            self.save(serving, f"--endpoints={lost.endpoint},{stale.endpoint},{serving.endpoint}")
+            self.assertEqual(self.snapshot("status", "b.db")["revision"], revision)
+
+    def test_a_data_directory_wins_over_variables(self):
+        with Server(METASTORE) as member:
+            member.terminate()
+            words = "save", "b.db", f"--data-dir={member.data_directory}"
+            self.assertIn("term", self.snapshot(*words, ETCDCTL_ENDPOINTS=member.endpoint, ETCDCTL_DIAL_TIMEOUT="?"))
+            self.assertIn("do not work with", self.snapshot(*words, f"--endpoints={member.endpoint}", status=2))
