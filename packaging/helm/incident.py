@@ -21,6 +21,7 @@ Object = dict[str, Any]
 
 CONTAINER = "metastore"
 DATA = "/var/lib/metastore/data"
+BACKUPS = "/backups"
 SCRATCH = "/scratch"
 SNAPSHOT = f"{SCRATCH}/snapshot.db"
 RESTORED_REVISION = "metastore/restored-revision"
@@ -80,6 +81,8 @@ class Release:
         # The config map also knows the members while the StatefulSet is scaled to 0.
         self.cluster = config["data"]["initial-cluster"]
         self.members = [member.split("=")[0] for member in self.cluster.split(",")]
+        # The name of the claim. In place of a member, it gives a Job that has only this volume.
+        self.backups = f"{self.name}-backups"
         if "pod" in options and options.pod not in self.members:
             raise Failure(f"{options.pod} is none of the pods {', '.join(self.members)}")
 
@@ -109,6 +112,8 @@ class Release:
         return values[-1].replace("$(POD_NAME)", member).replace("$(INITIAL_CLUSTER)", self.cluster) if values else ""
 
     def claims(self, member: str) -> dict[str, str]:
+        if member == self.backups:
+            return {"backups": member}
         names = [template["metadata"]["name"] for template in self.spec["volumeClaimTemplates"]]
         return {name: f"{name}-{member}" for name in names}
 
@@ -152,6 +157,8 @@ class Release:
         spec["volumes"] = [*spec.get("volumes", []), {"name": "incident-scratch", "emptyDir": {}}, *(
             {"name": name, "persistentVolumeClaim": {"claimName": claim}}
             for name, claim in self.claims(member).items())]
+        own_mounts = self.container["volumeMounts"]
+        mounts = [{"name": "backups", "mountPath": BACKUPS}] if member == self.backups else own_mounts
         spec["containers"] = [{
             **{key: self.container[key] for key in ("name", "imagePullPolicy", "securityContext")},
             "image": self.options.image or self.container["image"],
@@ -160,11 +167,11 @@ class Release:
             # The requests are small, so that the pod fits beside the member.
             "resources": {"requests": {"cpu": "10m", "memory": "32Mi"},
                           "limits": {"memory": self.options.memory or self.container["resources"]["limits"]["memory"]}},
-            "volumeMounts": [*self.container["volumeMounts"], {"name": "incident-scratch", "mountPath": SCRATCH}]}]
+            "volumeMounts": [*mounts, {"name": "incident-scratch", "mountPath": SCRATCH}]}]
         # With another name, the services and the disruption budget do not select the pod.
         labels = {**template["metadata"]["labels"], "app.kubernetes.io/name": "metastore-incident"}
         return {
-            "apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": f"{member}-incident", "labels": labels},
+            "apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": f"{member[:54]}-incident", "labels": labels},
             # The deadline frees the volumes if this script is killed.
             "spec": {"backoffLimit": 0, "activeDeadlineSeconds": 24 * 3600, "ttlSecondsAfterFinished": 600,
                      "template": {"metadata": {**template["metadata"], "labels": labels}, "spec": spec}}}
@@ -310,6 +317,21 @@ def save(release: Release, options: argparse.Namespace) -> None:
         say(release.how_to_start(RESTORE_UNFINISHED in release.annotations))
 
 
+def backups(release: Release, options: argparse.Namespace) -> None:
+    if not release.kubectl("get", "persistentvolumeclaim", release.backups, "--ignore-not-found"):
+        raise Failure("this release has no scheduled backups")
+    with release.job(release.backups) as job:
+        sizes = {name: size for name, size in job.names(BACKUPS).items() if name.endswith(".db")}
+        if not options.file:
+            print("".join(f"{name}\t{sizes[name]}\n" for name in sorted(sizes)), end="")
+        elif options.file.name not in sizes:
+            raise Failure(f"there is no backup {options.file.name}")
+        else:
+            with complete(options.file) as part:
+                job.download(f"{BACKUPS}/{options.file.name}", part)
+                check_hash(part)
+
+
 def export(release: Release, options: argparse.Namespace) -> None:
     archive = release.flag("archive-dir", options.pod)
     if not archive:
@@ -366,7 +388,7 @@ def parse_arguments() -> argparse.Namespace:
         command.add_argument("--image", help="for the Job, in place of the member's")
         command.add_argument("--memory", help="the Job's limit, in place of the member's")
         command.add_argument("--timeout", type=int, default=600, help="seconds of each wait for Kubernetes (600)")
-        if function is restore:
+        if function in (restore, backups):
             command.add_argument("name", help="of the StatefulSet")
         else:
             command.add_argument("pod")
@@ -375,6 +397,8 @@ def parse_arguments() -> argparse.Namespace:
     command = add(restore, "replace the data of all members with a snapshot, and keep the former data")
     command.add_argument("file", type=Path)
     command.add_argument("--bump-revision", type=int, help="by default, a billion above the file and the last restore")
+    command = add(backups, "list the scheduled backups with their sizes, or fetch one")
+    command.add_argument("file", type=Path, nargs="?", help="a name from the list, to fetch that backup")
     command = add(save, "save a snapshot from a member's files, in a cluster that does not serve")
     command.add_argument("file", type=Path)
     command.add_argument("--salvage", action="store_true", help="save what is left of damaged files")

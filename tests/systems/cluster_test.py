@@ -13,11 +13,14 @@ from tests import ROOT
 from tests.integration.authority import Authority
 from tests.leftovers import temporary_directory
 from tests.options import METASTORE, OLDER
+from tests.waiting import wait_until
 
 GUEST = Path(ROOT, "tests/systems/guest")
 CHART = Path(ROOT, "packaging/helm/metastore")
 SERVICE, PEERS = "metastore.secure.svc.cluster.local", "metastore-peers.secure.svc.cluster.local"
 PASSWORD = "first-word"
+CERTIFICATE = "--cacert=ca.pem --cert=user.pem --key=user.key"
+SECURE = "image.tag=test,tls.client.secretName=tls,tls.peer.secretName=tls,rootPassword.secretName=root"
 
 
 def run(*command, **options):
@@ -36,7 +39,8 @@ def in_guest(script):
 def setUpModule():
     # The guest's clock falls behind, so the certificates must be older than the guest.
     authority = Authority(WORK)
-    authority.issue("member", [f"DNS:{host}" for host in (f"*.{PEERS}", PEERS, SERVICE)] +
+    hosts = [host.replace("secure", name) for host in (f"*.{PEERS}", PEERS, SERVICE) for name in ("secure", "saved")]
+    authority.issue("member", [f"DNS:{host}" for host in hosts] +
                     [f"IP:203.0.113.{number}" for number in range(256)])
     authority.issue("user")
     run("go", "-C", Path(ROOT, "tests/bench/etcd"), "build", "-o", f"{WORK}/leases", GUEST.parent / "leases.go")
@@ -63,7 +67,7 @@ class Chart(unittest.TestCase):
 
     def await_pods(self):
         self.kubectl("rollout status statefulset metastore --timeout 20m")
-        self.kubectl("wait pod --all --for condition=Ready --timeout 20m")
+        self.kubectl("wait pod -l app.kubernetes.io/name=metastore --for condition=Ready --timeout 20m")
 
     def endpoint(self):
         return f"{self.scheme}://{self.kubectl('get service metastore -o jsonpath={.spec.clusterIP}')}:2379"
@@ -116,16 +120,51 @@ class Chart(unittest.TestCase):
         preview = inside(f"sh -c {shlex.quote(command + '2>&1')}")
         inside(command + re.search(r"To write, add: (.*)", preview)[1])
 
-    def test_a_secure_cluster_rolls_loses_a_volume_and_scales(self):
-        certificate = "--cacert=ca.pem --cert=user.pem --key=user.key"
-        self.begin("secure", "https", f"{certificate} --user=root:{PASSWORD}")
+    def await_backup(self, condition):
+        """Returns the log of the next scheduled Job."""
+        def suspend(value):
+            self.kubectl(f"""patch cronjob metastore-backup -p '{{"spec": {{"suspend": {value}}}}}'""")
+        suspend("true")
+        self.kubectl("delete jobs --all --cascade=foreground")
+        suspend("false")
+        job = wait_until(lambda: self.kubectl("get jobs -o name").split(), 600, interval=10)[0]
+        suspend("true")
+        self.kubectl(f"wait {job} --for condition={condition} --timeout 20m")
+        return self.kubectl(f"logs {job}")
+
+    def add_secrets(self):
         self.kubectl("create secret generic tls --from-file=tls.crt=member.pem,tls.key=member.key,ca.crt=ca.pem")
         self.kubectl(f"create secret generic root --from-literal='password={PASSWORD}\n'")
-        self.helm("image.tag=test,tls.client.secretName=tls,tls.peer.secretName=tls,rootPassword.secretName=root")
+
+    def test_a_scheduled_backup_restores_a_release_that_has_lost_all_data(self):
+        self.begin("saved", "https", f"{CERTIFICATE} --user=root:{PASSWORD}")
+        self.add_secrets()
+        values = f"{SECURE},backup.enabled=true,backup.keep=1,networkPolicy.enabled=true --wait --timeout 20m"
+        self.helm(values + " --set backup.schedule=@yearly")
+        self.etcdctl("put key kept")
+        values += " --set 'backup.schedule=* * * * *'"
+        self.helm(values)
+        self.assertIn("Snapshot saved", self.await_backup("Complete"))
+        inside("helm uninstall -n saved metastore --wait --timeout 20m")
+        self.kubectl("delete pvc -l app.kubernetes.io/name=metastore")
+        self.helm(values)
+        self.assertEqual("", self.etcdctl("get key"))
+        self.assertIn("the revision has fallen", self.await_backup("Failed"))
+        incident = f"{CHART.parent}/incident.py"
+        name, _ = inside(f"{incident} backups -n saved metastore").split()
+        for command in "backups", "restore":
+            inside(f"{incident} {command} -n saved metastore {name}")
+        self.assertIn("kept", self.etcdctl("get key"))
+        self.assertIn("Snapshot saved", self.await_backup("Complete"))
+
+    def test_a_secure_cluster_rolls_loses_a_volume_and_scales(self):
+        self.begin("secure", "https", f"{CERTIFICATE} --user=root:{PASSWORD}")
+        self.add_secrets()
+        self.helm(SECURE)
         self.await_pods()
         self.etcdctl("put key kept")
         self.assertIn("permission denied", inside(
-            f"sh -c '! etcdctl get key --endpoints={self.endpoint()} --command-timeout=30s {certificate} 2>&1'"))
+            f"sh -c '! etcdctl get key --endpoints={self.endpoint()} --command-timeout=30s {CERTIFICATE} 2>&1'"))
         for step in self.roll_under_clients, self.lose_volume, self.scale_to_five_and_back, self.undo_a_deletion:
             with self.subTest(step.__name__):
                 step()

@@ -41,6 +41,36 @@ archive:
   # In h, m or s.
   retention: 24h
 
+# Scheduled snapshots, on a volume that outlives the release. See docs/reference/helm.md.
+backup:
+  enabled: false
+  schedule: "0 */6 * * *"
+  keep: 8
+  # It needs room for one file more than `keep`.
+  size: 16Gi
+  className: ""
+  # The names of the files begin with it. Files of another series are never removed.
+  series: backup
+  deadlineSeconds: 3600
+  # With monitoring.prometheusRule, an alert fires after so long without a success.
+  alertAfterSeconds: 46800
+  # A client's tls.crt and tls.key, and ca.crt. Empty means tls.client.secretName.
+  tlsSecretName: ""
+  podAnnotations: {}
+
+# The Service of the clients.
+service:
+  # ClusterIP, NodePort or LoadBalancer. Empty leaves it to Kubernetes.
+  type: ""
+  annotations: {}
+
+# Opens the peer port only to the members. All other ports are open to everyone, whatever other policies say.
+networkPolicy:
+  enabled: false
+
+# More objects for the release, each as a map or as text. They may use templates.
+extraDeploy: []
+
 # Objects for the Prometheus Operator. See docs/operating/monitoring.md.
 monitoring:
   serviceMonitor: false

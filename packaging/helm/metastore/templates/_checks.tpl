@@ -60,9 +60,12 @@
   {{- fail "Kubernetes cannot change the volumes of a StatefulSet; to change archive.enabled, see \"Add the archive to a release\" in docs/reference/helm.md" -}}
 {{- end -}}
 
-{{- /* Chart 0.1.0 left rollingUpdate to Kubernetes. A server-side apply cannot remove it, and OnDelete forbids it. */ -}}
+{{- /* Charts before 0.4.0 left fields of rollingUpdate to Kubernetes. A server-side apply cannot remove them for OnDelete. */ -}}
 {{- $liveHash := dig "metadata" "annotations" "metastore/pod-template-hash" "" $set -}}
-{{- if and (eq (toString .Values.updateStrategy) "OnDelete") (not $liveHash) (dig "spec" "updateStrategy" "rollingUpdate" "" $set) -}}
+{{- $rolling := dig "spec" "updateStrategy" "rollingUpdate" dict $set -}}
+{{- $isOlder := regexMatch `-0\.[1-3]\.0$` (dig "metadata" "labels" "helm.sh/chart" "" $set) -}}
+{{- $hasDefault := and $isOlder $rolling.maxUnavailable (not (hasPrefix "v3" .Capabilities.HelmVersion.Version)) -}}
+{{- if and (eq (toString .Values.updateStrategy) "OnDelete") $rolling (or (not $liveHash) $hasDefault) -}}
   {{- fail (printf `OnDelete needs this command first, which restarts nothing: kubectl patch statefulset %s -n %s -p '{"spec":{"updateStrategy":{"rollingUpdate":null}}}'` $name .Release.Namespace) -}}
 {{- end -}}
 

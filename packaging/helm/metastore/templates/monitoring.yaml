@@ -34,4 +34,18 @@ metadata:
     {{- toYaml $labels | nindent 4 }}
 spec:
   {{- .Files.Get "alerts.yaml" | replace `{job!=""}` $selector | replace "runbook_url: docs/" $runbook | nindent 2 }}
+        {{- if (.Values.backup).enabled }}
+        {{- $job := printf `{namespace="%s",cronjob="%s"}` .Release.Namespace (include "metastore.backupName" .) }}
+        - alert: MetaStoreBackupMissing
+          # These metrics come from kube-state-metrics.
+          expr: >-
+            time() - (kube_cronjob_status_last_successful_time{{ $job }}
+            or kube_cronjob_created{{ $job }}) > {{ .Values.backup.alertAfterSeconds | default 46800 | int }}
+            or absent(kube_cronjob_created{{ $job }})
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ .Release.Namespace }}/{{ $name }} has no recent backup."
+            {{ $runbook }}reference/helm_incidents.md#scheduled-backups-fail
+        {{- end }}
 {{- end }}

@@ -5,7 +5,14 @@ metadata:
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "metastore.labels" . | nindent 4 }}
+  {{- with (.Values.service).annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
+  {{- with (.Values.service).type }}
+  type: {{ . }}
+  {{- end }}
   selector:
     {{- include "metastore.selector" . | nindent 4 }}
   ports:

@@ -17,7 +17,8 @@ spec:
   {{- if eq (toString .Values.updateStrategy) "OnDelete" }}
   updateStrategy: {type: OnDelete, rollingUpdate: null}
   {{- else }}
-  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}
+  # Helm must own each field that Kubernetes would add, or a server-side apply cannot remove it for OnDelete.
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0, maxUnavailable: 1}}
   {{- end }}
   selector:
     matchLabels:

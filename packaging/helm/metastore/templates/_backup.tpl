@@ -1,0 +1,69 @@
+{{/* Kubernetes limits the name of a CronJob to 52 characters. */}}
+{{- define "metastore.backupName" -}}
+{{ include "metastore.name" . | trunc 45 | trimSuffix "-" }}-backup
+{{- end -}}
+
+{{/* The pod that saves a backup. With --reuse-values, the defaults of values.yaml may be missing. */}}
+{{- define "metastore.backupPod" -}}
+{{- $name := include "metastore.name" . -}}
+{{- $backup := .Values.backup -}}
+{{- $member := (include "metastore.pod" . | fromYaml).spec -}}
+{{- $root := .Values.rootPassword | default dict -}}
+{{- $tls := and .Values.tls.client.secretName ($backup.tlsSecretName | default .Values.tls.client.secretName) -}}
+{{- $endpoints := list -}}
+{{- range until (int .Values.replicas) -}}
+{{- $endpoints = append $endpoints (printf "%s://%s-%d.%s:2379" (include "metastore.clientScheme" $) $name . (include "metastore.domain" $)) -}}
+{{- end -}}
+{{- /* With another name, the services, the disruption budget and the network policy do not select the pod. */ -}}
+{{- $labels := dict "app.kubernetes.io/name" "metastore-backup" "app.kubernetes.io/instance" .Release.Name -}}
+metadata:
+  labels:
+    {{- merge $labels (.Values.commonLabels | default dict) | toYaml | nindent 4 }}
+  {{- with $backup.podAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  restartPolicy: Never
+  {{- pick $member "enableServiceLinks" "automountServiceAccountToken" "securityContext" "imagePullSecrets" "nodeSelector" "tolerations" "serviceAccountName" | toYaml | nindent 2 }}
+  containers:
+    - name: backup
+      {{- pick (first $member.containers) "image" "imagePullPolicy" "securityContext" "terminationMessagePolicy" | toYaml | nindent 6 }}
+      args:
+        - snapshot
+        - save
+        - /backups/{{ $backup.series | default "backup" }}.db
+        - --keep={{ $backup.keep | default 8 | int }}
+        - --endpoints={{ join "," $endpoints }}
+        - --dial-timeout=10s
+        - --command-timeout=30s
+        {{- if $tls }}
+        - --cacert=/etc/metastore/client/ca.crt
+        {{- if .Values.tls.client.requireCertificate }}
+        - --cert=/etc/metastore/client/tls.crt
+        - --key=/etc/metastore/client/tls.key
+        {{- end }}
+        {{- end }}
+      {{- with $root.secretName }}
+      env:
+        - {name: ETCDCTL_USER, value: root}
+        - name: ETCDCTL_PASSWORD
+          valueFrom:
+            secretKeyRef: {name: {{ quote . }}, key: {{ $root.key | default "password" | quote }}}
+      {{- end }}
+      resources:
+        requests: {cpu: 10m, memory: 32Mi}
+        limits: {memory: {{ .Values.memory }}}
+      volumeMounts:
+        - {name: backups, mountPath: /backups}
+        {{- if $tls }}
+        - {name: client-tls, mountPath: /etc/metastore/client, readOnly: true}
+        {{- end }}
+  volumes:
+    - name: backups
+      persistentVolumeClaim: {claimName: {{ $name }}-backups}
+    {{- if $tls }}
+    - name: client-tls
+      secret: {secretName: {{ quote $tls }}, defaultMode: 288}
+    {{- end }}
+{{- end -}}
