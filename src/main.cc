@@ -41,6 +41,7 @@
 #include "server/startup/bootstrap.h"
 #include "server/startup/networks_asio.h"
 #include "server/startup/startup.h"
+#include "server/takeover/early_ready_posix.h"
 #include "server/takeover/takeover_asio.h"
 #include "server/takeover/takeover_checks_posix.h"
 #include "storage/files_memory.h"
@@ -293,6 +294,7 @@ class Server {
     if (const std::uint64_t count = io_threads_.count(); count > 0)
       logger_.log({{LogLevel::info, "started I/O threads", {{"io-threads", count}}}});
     ending_.begin_with(*member_);
+    EarlyReady early_ready(loop_, {network_, encryption_.peers.get()}, member_->replica(), init_system_);
     const net::SignalsAsio signals(loop_, [this](int number) {
       for (const int next : {SIGTERM, SIGINT}) std::signal(next, exit_by_signal);
       logger_.log({{LogLevel::info,

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "backup/file_swap.h"
-#include "core/base/integer.h"
 #include "core/base/json_text.h"
 #include "login/jwt_openssl.h"
 #include "net/network_asio.h"
@@ -19,21 +18,12 @@
 namespace metastore::tools {
 namespace {
 
-/// Whether this version of etcd may serve calls that we deny. It may lack its last number, or be empty.
-bool may_be_lenient(std::string_view version) {
-  constexpr std::pair<std::string_view, int> first_strict[] = {{"3.4", 42}, {"3.5", 28}, {"3.6", 9}};
-  for (const auto& [minor, patch] : first_strict) {
-    if (version.starts_with(minor))
-      return version == minor || to_integer<int>(version.substr(minor.size() + 1)) < patch;
-  }
-  return version.empty();
-}
-
 std::string stricter_logins(const std::string& version) {
   return "Authentication is on, and etcd " + version +
-         " may serve calls that MetaStore denies, as etcd does since 3.4.42, 3.5.28 and 3.6.9. "
+         " may serve calls that MetaStore denies, as the newest releases of etcd do. "
          "Compact, MoveLeader and disarming an alarm need root. MemberList, Status, listing alarms, LeaseGrant and "
          "LeaseTimeToLive need a valid token. "
+         "Nested transactions, and a transaction's put with prev_kv or a lease, need rights on all keys involved. "
          "Listing leases, keep-alives and a watch without an end need rights on the keys. Known to fail: Patroni up to "
          "4.1.0, which then takes its database "
          "down, the peer discovery of RabbitMQ 3.10, and any compactor that is not root. Upgrade such clients first; "
@@ -48,12 +38,13 @@ class Preflight {
   cli::Exit run(bool writes_json) && {
     report("flags", check_flags());
     report("certificates", check_keys());
+    if (const auto status = server::check_installer(configuration_); !status) report("installer", status);
     const Status<std::string> opened = open_directory();
     report("layout", opened ? server::check_layout(configuration_, *files_, has_log_elsewhere_) : opened);
     if (opened) report("data, disk and memory", check_data());
     for (const std::string& need : needs_) exit_.to_stdout += "  " + need + "\n";
     if (tried_) report_drift(server::check_drift(configuration_, *tried_));
-    const bool needs_care = tried_ && tried_->has_logins && may_be_lenient(tried_->etcd_version);
+    const bool needs_care = tried_ && tried_->has_logins;
     if (needs_care) notes_.push_back(stricter_logins(tried_->etcd_version));
     if (exit_.status == 0) exit_.to_stdout += "MetaStore can take this member's place. Nothing was changed.\n";
     if (needs_care) exit_.to_stdout += "Check your clients first: see the warning about authentication.\n";

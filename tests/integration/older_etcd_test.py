@@ -1,10 +1,12 @@
 """What users of etcd 3.4 to 3.6 meet when they come to us."""
 
+import re
+import select
 import subprocess
 import unittest
 
 from tests.integration.http_client import HttpClient, b64
-from tests.integration.servers import Cluster, Server, etcd_programs, etcdctl, free_ports, version_of
+from tests.integration.servers import Cluster, InitSystem, Server, etcd_programs, etcdctl, free_ports, version_of
 from tests.options import ETCD, METASTORE
 from tests.waiting import wait_until
 
@@ -23,7 +25,7 @@ class OlderEtcd(unittest.TestCase):
         etcdctl(member.endpoint, "auth", "enable")
         done = subprocess.run([METASTORE, "preflight", *member.command()[1:]], capture_output=True, text=True,
                               check=True)
-        self.assertRegex(done.stderr, r"role 'wide'.*\n(.*\n)*.*etcd 3\.4\.\d+ may serve.*Patroni")
+        self.assertRegex(done.stderr, r"role 'wide'.*\n(.*\n)*.*etcd 3\.4\.\d+ may serve.*transaction.*Patroni")
         member.terminate()
         member.binary = METASTORE
         member.start()
@@ -34,6 +36,40 @@ class OlderEtcd(unittest.TestCase):
             http.attempt("cluster/member/list", {})
         self.assertRegex(member.log(), 'denied a call.*KV/Compact","user":"app","remote":"127')
         self.assertIn(member.log().count("Cluster/MemberList"), range(1, 50))
+        self.assertRegex(member.log(), "denied a call.*KV/Put")
+        token = {"Authorization": http.call("auth/authenticate", name="root", password="word")["token"]}
+        advice = re.search(r"POST this to (\S+) as root: (.*)", done.stderr)
+        self.assertEqual(http.request("POST", *advice.groups(), token)[0], 200)
+
+    def test_preflight_refuses_the_layout_of_rke2_and_a_start_warns(self):
+        member = Server(etcd_programs(ETCD)[0])
+        member.data_directory += "/server/db/etcd/"
+        self.enterContext(member).terminate()
+        done = subprocess.run([METASTORE, "preflight", *member.command()[1:]], capture_output=True, text=True,
+                              check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("RKE2", done.stderr)
+        member.binary = METASTORE
+        self.assertIn("RKE2", member.start().log())
+
+    def test_a_swapped_member_is_ready_early_only_beside_a_quorum_of_etcd(self):
+        def swap(member):
+            init = InitSystem(member.directory + "/notify")
+            self.addCleanup(init.heard.close)
+            member.terminate()
+            member.binary, member.environment = METASTORE, {"NOTIFY_SOCKET": init.name}
+            member.start(wait=False)
+            return init
+
+        with Cluster(etcd_programs(ETCD)[0]) as cluster:
+            first, second, _ = cluster.members
+            swap(first).wait_for("READY=1")
+            first.kill()
+            init = swap(second)
+            wait_until(lambda: "1 of 3 members" in second.log())
+            self.assertEqual(select.select([init.heard], [], [], 3)[0], [])
+            first.start()
+            init.wait_for("READY=1")
 
     def test_a_learner_that_began_as_etcd_joins(self):
         first = self.enterContext(Server(METASTORE))

@@ -301,11 +301,11 @@ void CallTable::log_refusal(const Call& call, ErrorCode error, BytesView detail)
   constexpr kv::Method stricter[] = {compact,         alarm,       move_leader,        member_list,
                                      status,          lease_grant, lease_time_to_live, lease_leases,
                                      lease_keep_alive};
-  constexpr ErrorCode denials[] = {ErrorCode::user_empty, ErrorCode::user_not_found, ErrorCode::invalid_auth_token,
-                                   ErrorCode::permission_denied};
+  constexpr ErrorCode denials[] = {ErrorCode::user_empty, ErrorCode::user_not_found, ErrorCode::invalid_auth_token};
   // Clients log in again when the token of a stream has expired.
   if (call.method == lease_keep_alive && error == ErrorCode::invalid_auth_token) return;
-  const bool is_denied = std::ranges::count(denials, error) > 0 && std::ranges::count(stricter, call.method) > 0;
+  const bool is_denied = error == ErrorCode::permission_denied ||
+                         (std::ranges::count(denials, error) > 0 && std::ranges::count(stricter, call.method) > 0);
   if (log_ == nullptr || !call.is_counted || (!is_denied && error != ErrorCode::prefix_full)) return;
   const ClientParts client(call.client.name.view());
   log_->log({refusal_line(is_denied ? denied_call_message : prefix_full_message, kv::path(call.method),

@@ -6,7 +6,7 @@
 
 namespace metastore {
 
-/// For the calls that etcd has served without a login, or without rights, until March 2026.
+/// For each call that lacks a permission, and for those that etcd has served without a login until March 2026.
 inline constexpr std::string_view denied_call_message = "denied a call that an older etcd may have allowed";
 inline constexpr std::string_view prefix_full_message = "refused a write, because a prefix quota is exceeded";
 

@@ -21,6 +21,7 @@ class InitSystem final : private port::Task {
   InitSystem(const InitSystem&) = delete;
   InitSystem& operator=(const InitSystem&) = delete;
 
+  bool is_listening() const { return !socket_.empty(); }
   /// `state`: an assignment, such as "READY=1".
   void tell(std::string_view state);
 

@@ -122,6 +122,8 @@ Result<backup::Conversion, std::string> convert_while_alive(const Configuration&
 }  // namespace
 
 Status<std::string> take_over(const Configuration& configuration, bool has_log_elsewhere, const TakeoverPorts& ports) {
+  if (const auto status = check_installer(configuration); !status)
+    ports.logger.log({{LogLevel::warn, "check the installer", {{"warning", status.error()}}}});
   if (backup::is_swap_unfinished(ports.files)) {
     if (const auto status = backup::finish_swap(ports.files); !status) return status.error().message();
     ports.logger.log(

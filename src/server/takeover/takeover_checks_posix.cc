@@ -83,6 +83,22 @@ Status<std::string> check_layout(const Configuration& configuration, storage::Po
   return check_renamable(files.full_path(backup::snap_path));
 }
 
+Status<std::string> check_installer(const Configuration& configuration) {
+  // A path that cannot be resolved is judged as it was given.
+  std::error_code error;
+  const std::string given = (std::filesystem::absolute(configuration.data_dir, error) / "").lexically_normal();
+  const std::string resolved = std::filesystem::weakly_canonical(given, error) / "";
+  constexpr std::pair<std::string_view, std::string_view> layouts[] = {
+      {"/server/db/etcd/", "RKE2 or k3s, which read member/snap/db, and would not start after a reboot"},
+      {"/k0s/etcd/", "k0s, which would miss member/snap/db, and try to join the cluster again"},
+      {"/var/etcd/data/new.etcd/", "Gardener, which would miss member/snap/db, and delete the directory"}};
+  for (const auto& [end, owner] : layouts) {
+    if (given.ends_with(end) || resolved.ends_with(end))
+      return "this is the data directory of " + std::string(owner) + "; see docs/operating/migration.md#who-can-switch";
+  }
+  return Done{};
+}
+
 Status<std::string> check_certificates(const Configuration& configuration, std::vector<std::string>& notes) {
   for (const auto& [plan, urls] : {std::pair(&configuration.client_tls, &configuration.listen_client_urls),
                                    {&configuration.peer_tls, &configuration.listen_peer_urls}}) {

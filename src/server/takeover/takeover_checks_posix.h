@@ -17,6 +17,8 @@ Status<std::string> check_writable(const std::string& path);
 /// `has_log_elsewhere`: --wal-dir is ignored, because the data directory has a log.
 Status<std::string> check_layout(const Configuration& configuration, storage::PosixFiles& files,
                                  bool has_log_elsewhere);
+/// Recognizes installers that need etcd's own files by the path of the data directory.
+Status<std::string> check_installer(const Configuration& configuration);
 Status<std::string> check_certificates(const Configuration& configuration, std::vector<std::string>& notes);
 
 /// What an etcd with the flags of `configuration` would use.

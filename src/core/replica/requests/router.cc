@@ -258,7 +258,7 @@ void Router::request_watch(Instant now, const StreamRequest& message, Effects& e
   std::optional<ErrorCode> denial;
   if (const auto* create = get_if<watch::CreateRequest>(&*request)) {
     denial = state_.denial(now, calls_.streams.caller(message.id), kv::RangeRequest{create->range()});
-    if (denial == ErrorCode::permission_denied && create->range_end == auth::no_end) {
+    if (denial == ErrorCode::permission_denied) {
       const auth::Caller& caller = calls_.streams.caller(message.id);
       effects.log_lines.push_back(refusal_line(denied_call_message, kv::path(kv::Method::watch),
                                                state_.identify(now, caller).name.view(), caller.address.view(),
