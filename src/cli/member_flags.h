@@ -192,7 +192,7 @@
     "Short form: the position of this member's URL in --cluster, from 1; the member is named m1, m2, ...")           \
   X(text, grpc_addr, "grpc-addr", "ADDRESS", "",                                                                     \
     "Short form of --listen-client-urls: [https://]HOST:PORT, or :PORT for all addresses.")                          \
-  X(number, port, "port", "N", "0", "Short form: also serve clients, /keys/ and /health at this port.")              \
+  X(number, port, "port", "N", "0", "Short form: also serve clients at this port, and /keys/NAME as /NAME.")         \
   X(boolean, join, "join", "", "false", "Short form of --initial-cluster-state=existing.")                           \
   X(text, client_cert_allowed_cn, "client-cert-allowed-cn", "LIST", "",                                              \
     "Serve only clients with one of these common names.")                                                            \

@@ -72,7 +72,9 @@ Suggestion suggest_command(const Arguments& group, std::string_view word) {
   for (const Program& program : {group.program, Program{Home::server}, Program{Home::simulator}}) {
     for (const CommandRow* row :
          group.command->name.empty() ? program.commands() : program.commands_in(*group.command)) {
-      if (!row->name.empty()) suggestion.consider(row->last_word(), "'" + program.name_of(*row) + "'");
+      // A command of the other program must be spelled right.
+      if (!row->name.empty() && (program.home == group.program.home || row->last_word() == word))
+        suggestion.consider(row->last_word(), "'" + program.name_of(*row) + "'");
     }
   }
   return suggestion;

@@ -177,7 +177,9 @@ Status<BootError> LocalMember::listen_for_clients(const MemberOptions& options) 
   for (const api::Admission admission : {http, options.http_addresses.empty() ? served : grpc}) {
     const char* const flag = admission == http ? "--listen-client-http-urls" : "--listen-client-urls";
     for (const ListenAddress& address : admission == http ? options.http_addresses : options.client_addresses) {
-      port::Acceptor& acceptor = gateway_.acceptor(admission, has_local_clients(address, options.config.client_urls));
+      const bool is_short = admission == served && address.port == options.short_paths_port;
+      port::Acceptor& acceptor =
+          gateway_.acceptor(is_short ? short_paths : admission, has_local_clients(address, options.config.client_urls));
       if (const auto status = listen({address}, acceptor, flag); !status) return status;
     }
   }

@@ -336,6 +336,28 @@ class Flags(unittest.TestCase):
             self.assertEqual(HttpClient(self, grpc).request("GET", "/keys/a")[0], 421)
 
 
+class ShortPaths(unittest.TestCase):
+    def start(self, *flags):
+        member, (other_port,) = Server(METASTORE), free_ports(1)
+        member.command = lambda: [METASTORE, "--id=1", f"--cluster={member.peer_url}", f"--port={member.client_port}",
+                                  f"--grpc-addr={HOST}:{other_port}", "--bcrypt-cost=4", *flags]
+        return HttpClient(self, self.enterContext(member).endpoint), HttpClient(self, f"{HOST}:{other_port}")
+
+    def test_one_segment_is_a_key_only_at_that_port(self):
+        short, other = self.start()
+        short.request("PUT", "/color", "blue")
+        self.assertEqual(short.request("GET", "/color")[:2], (200, b"blue"))
+        self.assertEqual(other.request("GET", "/color")[0], 404)
+        for path in "/", "/a/b", "/console", "/health", "/%68ealth", "/v3", "/keys":
+            self.assertIn(short.request("PUT", path, "v")[0], (404, 405), path)
+        self.assertEqual(other.keys(""), ["color"])
+        other.enable_auth("a/")
+        self.assertEqual(short.request("GET", "/color")[0], 401)
+
+    def test_they_go_with_the_routes_of_keys(self):
+        self.assertEqual(self.start("--enable-keys-routes=false")[0].request("PUT", "/color", "blue")[0], 404)
+
+
 class Members(unittest.TestCase):
     def test_debug_variables_show_the_state_of_raft(self):
         with Cluster(METASTORE, arguments=["--engine=memory"]) as cluster:

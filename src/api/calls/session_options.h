@@ -18,11 +18,12 @@ using StreamId = Tagged<struct StreamIdTag, std::int32_t>;
 /// What a new connection gets.
 enum class Admission : std::uint8_t {
   served,
-  grpc,     ///< Only gRPC: --listen-client-urls, if there is --listen-client-http-urls.
-  http,     ///< Everything but gRPC: --listen-client-http-urls.
-  pages,    ///< Only metrics and health: --listen-metrics-urls.
-  peers,    ///< Only /version and /members: --listen-peer-urls.
-  refused,  ///< An answer that there are too many connections.
+  short_paths,  ///< Also /NAME for /keys/NAME: --port.
+  grpc,         ///< Only gRPC: --listen-client-urls, if there is --listen-client-http-urls.
+  http,         ///< Everything but gRPC: --listen-client-http-urls.
+  pages,        ///< Only metrics and health: --listen-metrics-urls.
+  peers,        ///< Only /version and /members: --listen-peer-urls.
+  refused,      ///< An answer that there are too many connections.
 };
 
 /// Such connections do not count as clients, so that they are answered at any load.

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "api/http/query.h"
 #include "api/http/web_socket.h"
 #include "api/routes/console.h"
 #include "api/routes/http_access.h"
@@ -41,6 +42,17 @@ std::optional<HttpResponse> clean_or_redirect(std::string& target) {
   return HttpResponse{.status = 308, .headers = header_line("Location", target)};
 }
 
+/// Whether it reads or writes /NAME. The names of routes are reserved, also those of etcd and those that are off.
+bool names_key(const HttpRequest& request) {
+  constexpr std::string_view reserved[] = {"",       "accounting", "config", "console", "debug",   "favicon.ico",
+                                           "health", "keys",       "livez",  "members", "metrics", "raft",
+                                           "readyz", "v2",         "v3",     "v3alpha", "v3beta",  "version"};
+  const std::string_view path = path_of(request.target);
+  if (path.rfind('/') != 0 || (request.method != "GET" && request.method != "HEAD" && request.method != "PUT"))
+    return false;
+  return std::ranges::count(reserved, url_decoded(path.substr(1)).value_or("")) == 0;
+}
+
 }  // namespace
 
 void HttpExchange::begin(HttpRequest request, Instant now) {
@@ -51,6 +63,8 @@ void HttpExchange::begin(HttpRequest request, Instant now) {
   if (context_.admission == Admission::grpc) {
     return respond({421, plain_text, "only gRPC is served here; HTTP is served at --listen-client-http-urls\n"});
   }
+  if (context_.admission == Admission::short_paths && options.serves_keys && names_key(request))
+    request.target.replace(0, 1, keys_path);
   if (!context_.is_encrypted) {
     if (const auto refusal = refuse_host(request, options)) return respond(*refusal);
   }
@@ -101,6 +115,8 @@ void HttpExchange::answer_page(const HttpRequest& request) {
   const bool is_client_port = context_.admission != Admission::pages;
   const bool is_known =
       check_ || path == "/metrics" || (is_client_port && (path == "/version" || path == "/debug/vars"));
+  if (is_client_port && is_console_path(request.target))
+    return respond({404, plain_text, "the console is off; it needs --console, and --enable-grpc-gateway left on\n"});
   if (!is_known) return respond(not_found());
   if (request.method != "GET" && request.method != "HEAD") return respond(method_not_allowed());
   if (check_) return continue_check();

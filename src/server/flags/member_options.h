@@ -48,6 +48,7 @@ struct MemberOptions {
   bool follows_cgroup = false;  ///< No flag has set the memory limit, so it changes with that of the cgroup.
   login::LoginOptions logins;
   std::vector<ListenAddress> client_addresses;
+  std::optional<int> short_paths_port;        ///< --port
   std::vector<ListenAddress> http_addresses;  ///< If there are any, client_addresses serve only gRPC.
   std::vector<ListenAddress> metrics_addresses;
   std::vector<ListenAddress> peer_addresses;

@@ -46,9 +46,13 @@ std::string describe_self(const Configuration& flags) {
 }
 
 Decision already_bootstrapped(const Configuration& flags, MemberId id) {
+  const char* const cause =
+      flags.keeps_state
+          ? "on another data directory. If its volume is not mounted or --data-dir is wrong, correct that"
+          : "and --engine=memory keeps nothing. The default engine serves from memory too, with a log and snapshots";
   return refusal("member " + hexadecimal(id.value()) + " has already been bootstrapped: " + describe_self(flags) +
-                 " has run before, on another data directory. If its volume is not mounted or --data-dir is wrong, "
-                 "correct that. A member that lost its data never comes back as the same; remove it with 'member "
+                 " has run before, " + cause +
+                 ". A member that lost its data never comes back as the same; remove it with 'member "
                  "remove', add it with 'member add', and start it with --initial-cluster-state=existing");
 }
 
