@@ -27,6 +27,9 @@ class Undo(unittest.TestCase):
         before = state()
         http.call("kv/put", key=b64("app/lock"), value=b64("v"), lease=http.call("lease/grant", TTL=3600)["ID"])
         deleted = int(http.call("kv/deleterange", **prefix)["header"]["revision"])
+        # A lease that ends later is not the accident.
+        http.call("kv/put", key=b64("app/worker"), value=b64("v"), lease=http.call("lease/grant", TTL=3600, ID=7)["ID"])
+        http.call("lease/revoke", ID=7)
 
         page.visit(server.endpoint)
         page.go("keys", prefix="app/")

@@ -54,13 +54,15 @@ std::optional<Revisions> Changes::unknown(Revisions among) const {
   return all;
 }
 
-Deletions::Deletions(const Changes& changes, Revision until) : changes_(changes), until_(until) {
+Deletions::Deletions(const Changes& changes, Revision until, bool takes_leased) : changes_(changes), until_(until) {
   for (const auto& [key, events] : changes.by_key()) {
     Revision created;
+    bool has_lease = false;
     for (const Event& event : events) {
+      const bool had_lease = std::exchange(has_lease, event.has_lease);
       if (event.kind == Event::Kind::creation) created = event.revision;
       if (event.kind != Event::Kind::deletion || event.revision > until) continue;
-      deletions_.push_back({&key, &event});
+      deletions_.push_back({&key, &event, takes_leased || !had_lease});
       creations_.push_back(std::exchange(created, event.revision));
     }
   }
@@ -77,13 +79,17 @@ Offer Deletions::before(const std::string& key, const Event& event, std::optiona
 
 std::optional<Offer> Deletions::last() const {
   if (deletions_.empty()) return std::nullopt;
-  return before(*deletions_.back().key, *deletions_.back().event, deletions_.back().revision());
+  // Leases end all the time, and an undo skips their keys.
+  const auto found = std::ranges::find(deletions_.rbegin(), deletions_.rend(), true, &Deletion::can_be_undone);
+  const Deletion& one = found != deletions_.rend() ? *found : deletions_.back();
+  return before(*one.key, *one.event, one.revision());
 }
 
 std::vector<Offer> Deletions::largest_earlier() const {
   std::vector<Offer> offers;
+  const std::optional<Offer> shown = last();
   for (const Deletion& one : deletions_) {
-    if (one.revision() == deletions_.back().revision()) break;
+    if (one.revision() == shown->until) break;
     if (offers.empty() || offers.back().until != one.revision())
       offers.push_back({one.revision().previous(), one.revision(), 0, *one.key, one.event->time});
     ++offers.back().keys;

@@ -68,7 +68,7 @@ struct Offer {
 class Deletions {
  public:
   /// `changes` must outlive this, and not change.
-  Deletions(const Changes& changes, Revision until);
+  Deletions(const Changes& changes, Revision until, bool takes_leased = false);
 
   std::optional<Offer> last() const;
   /// The revisions before the last one that have deleted the most keys.
@@ -85,6 +85,7 @@ class Deletions {
   struct Deletion {
     const std::string* key;
     const Event* event;
+    bool can_be_undone;
     Revision revision() const { return event->revision; }
   };
 

@@ -176,7 +176,7 @@ class Undo {
 
   /// The revision before the last deletion of the namespace began, or else before the last deletion of a selected key.
   Answer<Revision> find_point() {
-    const Deletions deletions(changes_, until_.value_or(changes_.end()));
+    const Deletions deletions(changes_, until_.value_or(changes_.end()), command_.wishes.includes_leased);
     std::vector<Offer> marks = deletions.marks(selection_.namespace_key());
     const std::optional<Offer> point = marks.empty() ? deletions.last() : marks.back();
     const std::optional<Revisions> gap = changes_.unknown({Revision(2), changes_.end()});

@@ -38,6 +38,17 @@ async function recordsAt(keys, revision, signal, onProgress) {
   return records;
 }
 
+/** The revision of the first of these deletions whose key had no lease. Undefined if there is none. */
+export async function firstWithoutLease(deleted, signal) {
+  for (let at = 0; at < deleted.length && !signal.aborted; at += readsAtOnce) {
+    const {responses} = await call('kv/txn', {success: deleted.slice(at, at + readsAtOnce).map(({key, revision}) =>
+      ({request_range: {...oneKey(key), revision: revision - 1, keys_only: true, serializable: true}}))});
+    const found = responses.findIndex(response => response.response_range.kvs?.some(kv => !kv.lease));
+    if (found >= 0) return deleted[at + found].revision;
+  }
+  return undefined;
+}
+
 /**
  * Compares the prefix at `revision` with the present: {writes, leased, later, until}. The first two are records in the
  * order of their creation. `later` has the keys that were deleted after `until`, which is by default the present.

@@ -4,7 +4,7 @@ import {deletions, keysBelow} from './client.js';
 import {address, button, crumbs, h, keyLink, note, panel, table, update} from './dom.js';
 import {count, plural, size} from './format.js';
 import {explain, problem} from './refresh.js';
-import {planUndo, writeUndo} from './undo.js';
+import {firstWithoutLease, planUndo, writeUndo} from './undo.js';
 
 const rowsMax = 200;
 const keyColumn = ['Key', record => keyLink(record.key), 'wide'];
@@ -43,12 +43,15 @@ class UndoView {
 
   async findLastDeletion() {
     this.say('plain', 'Searching the history for the last deletion…');
-    for (let from = 1; ;) {
-      const {records, isCut} = await deletions(keysBelow(this.prefix), from, this.signal);
+    for (let from = 1, useful; ;) {
+      const {records, isCut, from: first} = await deletions(keysBelow(this.prefix), from, this.signal);
+      // Leases end all the time, and an undo skips their keys. The state before a compaction cannot be read.
+      const readable = records.filter(record => first === from || record.revision > first);
+      useful = await firstWithoutLease(readable, this.signal) ?? useful;
       if (this.signal.aborted) return;
       const last = records[0]?.revision ?? (from > 1 && from - 1);
       if (!last) return this.say('plain', 'The history has no deletion of a key with this prefix.');
-      if (!isCut) return location.replace(undoAddress(this.prefix, last));
+      if (!isCut) return location.replace(undoAddress(this.prefix, useful ?? last));
       from = last + 1;
     }
   }
