@@ -271,15 +271,19 @@ def restore(release: Release, options: argparse.Namespace) -> None:
             for member, job in jobs.items():
                 job.run("pod", "remove", f"{DATA}.restoring", stdout=subprocess.PIPE)
                 stack.callback(job.run, "pod", "remove", f"{DATA}.restoring", stdout=subprocess.PIPE)
-                report = job.run("snapshot", "restore", SNAPSHOT, f"--data-dir={DATA}.restoring",
+                output = job.run("snapshot", "restore", SNAPSHOT, f"--data-dir={DATA}.restoring", "-wjson",
                                  *(f"--{name}={release.flag(name, member)}" for name in identity),
-                                 f"--bump-revision={bump}", stdout=subprocess.PIPE).decode()
-                say(report.rstrip())
+                                 f"--bump-revision={bump}", stdout=subprocess.PIPE)
+                say(f"Wrote {DATA}.restoring for {member}.")
+            report = json.loads(output)
+            say("\n".join(["Revision {revision}, keys {keys}, leases {leases}.".format(**report), *report["notes"]]))
+            if report["alarm"]:
+                say("An alarm is raised, so writes are refused until 'etcdctl alarm disarm'.")
             # The status has the revision of the last change, which is lower if no write has followed a bump.
-            restored = int(report.removeprefix("Revision ").partition(",")[0])
+            restored = report["revision"]
             # If members start between two replacements, the former majority undoes the restore.
             advice = unfinished
-            is_opened = "\nAuthentication is off." in report and release.flag("initial-root-password-file", "") != ""
+            is_opened = report.get("authentication") is False and release.flag("initial-root-password-file", "") != ""
             release.annotate(f"{RESTORED_REVISION}={max(earlier, restored)}", f"{RESTORE_UNFINISHED}=true")
             release.scale(0)
             release.wait("all members to stop", lambda: not release.pods())

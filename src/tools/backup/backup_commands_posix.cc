@@ -95,10 +95,10 @@ Printout summary_of(const backup::Database& database) {
   Printout summary{"Revision " + std::to_string(revision) + ", keys " + std::to_string(state.store().live_keys()) +
                    ", leases " + std::to_string(state.lessor().size()) + ".\n"};
   for (const std::string& note : database.notes) summary.text += note + "\n";
-  if (!state.accounts().is_enabled()) summary.text += "Authentication is off.\n";
   if (has_alarm) summary.text += "An alarm is raised, so writes are refused until 'etcdctl alarm disarm'.\n";
   summary.json.number("revision", revision).number("keys", state.store().live_keys());
   summary.json.number("leases", state.lessor().size()).flag("alarm", has_alarm).strings("notes", database.notes);
+  summary.json.flag("authentication", state.accounts().is_enabled());
   return summary;
 }
 
