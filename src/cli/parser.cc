@@ -111,9 +111,10 @@ class Parser {
   }
 
   void read_variables(std::span<const std::string_view> environment) {
-    // Such a command connects to nothing.
-    if (arguments_.has("data-dir")) return;
-    for (const FlagRow* row : flags_of(command_)) {
+    // A command that can also read a data directory connects only if its command line says so.
+    const auto rows = flags_of(command_);
+    if (std::ranges::count(rows, "data-dir", &FlagRow::name) > 0 && !arguments_.has("endpoints")) return;
+    for (const FlagRow* row : rows) {
       if (row->prefix != "ETCDCTL_" || arguments_.has(row->name)) continue;
       const std::string variable = variable_of(row->prefix, row->name);
       for (std::string_view setting : environment) {

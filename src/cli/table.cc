@@ -63,7 +63,7 @@ constexpr FlagRow new_member[] = {
     {text, "initial-advertise-peer-urls", "URLS", "http://localhost:2380", "Peer URLs of the new member."},
     {text, "initial-cluster-token", "TEXT", "etcd-cluster", "Part of the new cluster's ids."}};
 constexpr FlagRow save[] = {
-    {text, "data-dir", "DIR", "", "Data directory of a stopped member. With it, variables are ignored."},
+    {text, "data-dir", "DIR", "", "Data directory of a stopped member. Variables count only beside --endpoints."},
     {number, "keep", "N", "", "With --endpoints: add time and revision to the name, and keep the newest N such files."},
     wal_dir,
     {boolean, "salvage", "", "", "Save the newest consistent state of damaged files, which are only read."}};

@@ -1,5 +1,6 @@
 """`metastore snapshot save --endpoints`, which the chart's scheduled backups run."""
 
+import fcntl
 import json
 import subprocess
 import unittest
@@ -22,9 +23,9 @@ class Save(unittest.TestCase):
         self.assertEqual(done.returncode, status, done.stderr)
         return done.stderr if status else json.loads(done.stdout)
 
-    def save(self, member, *words, **more):
-        return self.snapshot("save", "b.db", "--command-timeout=60s", "--dial-timeout=60s", *words,
-                             ETCDCTL_ENDPOINTS=member.endpoint, **more)
+    def save(self, member, *words, after=(), **more):
+        return self.snapshot("save", "b.db", "--command-timeout=60s", "--dial-timeout=60s",
+                             f"--endpoints={','.join(one.endpoint for one in (*after, member))}", *words, **more)
 
     def names(self):
         return {path.name for path in self.folder.iterdir()}
@@ -36,7 +37,7 @@ class Save(unittest.TestCase):
                 for key in "abcdefgh":
                     http.put_all([key], "v" * 1_000_000)
                 http.enable_auth("a/")
-                self.save(member, "--user=root:pass:word")
+                self.save(member, ETCDCTL_USER="root:pass:word")
                 self.assertIn("permission denied", self.save(member, "--user=ann:pass:word", status=1))
                 self.assertEqual(self.names(), {"b.db"})
                 self.assertEqual(self.snapshot("status", "b.db")["revision"], 9)
@@ -50,7 +51,15 @@ class Save(unittest.TestCase):
             saved = [http.put_all(["k"]) and self.save(member, "--keep=2")["file"] for _ in range(3)]
         with Server(METASTORE) as empty:
             self.assertIn("has fallen to 1", self.save(empty, "--keep=1", status=1))
-        self.assertEqual(self.names(), others | set(saved[1:]))
+            protected = {saved[2], saved[2] + ".keep"}
+            self.assertEqual(self.names(), others | protected | {saved[1]})
+            for _ in range(5):
+                HttpClient(self, empty.endpoint).put_all(["k"])
+            newest = self.save(empty, "--keep=1")["file"]
+            self.assertEqual(self.names(), others | protected | {newest})
+            with open(self.folder / "lock", "wb") as lock:
+                fcntl.flock(lock, fcntl.LOCK_EX)
+                self.assertIn("another process", self.save(empty, "--keep=1", status=1))
 
     def test_a_member_without_a_quorum_is_passed_over(self):
         with Cluster(METASTORE, 2) as cluster, Server(METASTORE) as serving:
@@ -58,8 +67,9 @@ class Save(unittest.TestCase):
             lost.kill()
             wait_until(lambda: HttpClient(self, stale.endpoint).request("GET", "/health")[0] != 200)
             revision = HttpClient(self, serving.endpoint).put_all(["k"])
-            self.save(serving, f"--endpoints={lost.endpoint},{stale.endpoint},{serving.endpoint}")
+            self.save(serving, after=(lost, stale))
             self.assertEqual(self.snapshot("status", "b.db")["revision"], revision)
+        self.assertIn(lost.endpoint, self.save(serving, after=[lost], status=1))
 
     def test_a_data_directory_wins_over_variables(self):
         with Server(METASTORE) as member:

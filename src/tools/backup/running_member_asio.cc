@@ -18,6 +18,11 @@
 namespace metastore::tools {
 namespace {
 
+port::StorageStatus rename_durably(port::Files& files, const std::string& from, const std::string& to) {
+  const port::StorageStatus status = files.rename(from, to);
+  return status ? files.sync_directory("") : status;
+}
+
 /// The files such as backup-20270102T030405Z-r77.db, for backup.db.
 class BackupSeries {
  public:
@@ -33,12 +38,16 @@ class BackupSeries {
     return Done{};
   }
 
-  /// An empty cluster must not displace the backups of the one that it has replaced.
-  port::StorageStatus admit(std::int64_t revision) const {
+  /// An empty cluster must not displace the backups of the one that it has replaced. It may reach their revision one
+  /// day, so the last of them gets a mark that protects it.
+  port::StorageStatus admit(std::int64_t revision, const std::string& endpoint) const {
     if (saved_.empty() || saved_.rbegin()->first <= revision) return Done{};
-    return port::StorageError{
-        "the revision has fallen to " + std::to_string(revision) + " since " + saved_.rbegin()->second,
-        "nothing was saved or removed. Restore the cluster, or begin a series with another name"};
+    const std::string& last = saved_.rbegin()->second;
+    const port::StorageError fallen{
+        "at " + endpoint + ", the revision has fallen to " + std::to_string(revision) + " since " + last,
+        "nothing was saved or removed. If all members have lost their data, restore them or begin a new series"};
+    const port::StorageStatus marked = storage::write_atomically(files_, mark_of(last), "");
+    return marked ? fallen : fallen.followed_by(". Then: " + marked.error().message());
   }
 
   /// It is always the same, so a killed run leaves one file at most.
@@ -50,15 +59,17 @@ class BackupSeries {
     append_time(time, wall_clock());
     std::erase_if(time, [](char letter) { return letter == '-' || letter == ':'; });
     const std::string name = prefix_ + time.substr(0, time.find('.')) + "Z-r" + std::to_string(revision) + extension_;
-    port::StorageStatus status = files_.rename(unfinished_name(), name);
-    if (status) status = files_.sync_directory("");
-    saved_.erase({revision, name});
-    while (status && saved_.size() >= kept) status = files_.remove(saved_.extract(saved_.begin()).value().second);
+    port::StorageStatus status = rename_durably(files_, unfinished_name(), name);
     if (!status) return status.error();
+    std::erase_if(saved_, [&](const auto& one) { return one.second == name || files_.exists(mark_of(one.second)); });
+    while (status && saved_.size() >= kept) status = files_.remove(saved_.extract(saved_.begin()).value().second);
+    if (!status) return status.error().followed_by(". The snapshot was saved as " + name);
     return name;
   }
 
  private:
+  static std::string mark_of(const std::string& name) { return name + ".keep"; }
+
   std::optional<std::int64_t> revision_in(std::string_view name) const {
     constexpr std::string_view form = "00000000T000000Z-r";
     if (!name.starts_with(prefix_)) return std::nullopt;
@@ -106,7 +117,10 @@ port::StorageStatus verify_download(port::File& file, ProgressLines& progress) {
 }
 
 Printed save_from(ClusterClient& client, std::filesystem::path path, std::uint64_t kept) {
-  const auto directory = storage::PosixFiles::open_existing(path.has_parent_path() ? path.parent_path() : ".");
+  const std::string folder = path.has_parent_path() ? path.parent_path() : ".";
+  auto directory = storage::PosixFiles::open_existing(folder);
+  // Two runs would share the unfinished file, and one could prune for a file that the other is still writing.
+  if (directory && kept > 0) directory = storage::PosixFiles::open_exclusively(folder);
   if (!directory) return directory.error();
   BackupSeries series(*directory.value(), path);
   if (const auto status = kept > 0 ? series.read() : Done{}; !status) return status.error();
@@ -120,22 +134,27 @@ Printed save_from(ClusterClient& client, std::filesystem::path path, std::uint64
     // Both calls use one connection, so the snapshot is no older than the read.
     const auto fetched = client.retry([&]() -> Status<server::CallFailure> {
       if (auto status = client.call("KV/Range", read, current); !status) return status;
-      written = series.admit(current.header().revision());
+      written = series.admit(current.header().revision(), client.endpoint());
       if (written) written = file.truncate(0);
       return written ? download(client, file, progress, written) : Done{};
     });
     if (!fetched) return port::StorageError{client.sentence(fetched.error())};
     return written ? verify_download(file, progress) : written;
   };
-  const std::string name = kept > 0 ? series.unfinished_name() : path.filename().string();
+  // Without the lock, the name must be unique.
+  const std::string name =
+      series.unfinished_name() + (kept > 0 ? "" : "." + std::to_string(wall_clock().unix_nanoseconds));
   if (const auto status = storage::write_complete(*directory.value(), name, fill); !status) return status.error();
   const std::int64_t revision = current.header().revision();
   if (kept > 0) {
     const auto added = series.add(revision, kept);
     if (!added) return added.error();
     path.replace_filename(added.value());
+  } else if (const auto status = rename_durably(*directory.value(), name, path.filename()); !status) {
+    return status.error();
   }
-  Printout report{"Revision " + std::to_string(revision) + " or later.\nSnapshot saved at " + path.string() + "\n"};
+  Printout report{client.endpoint() + " had reached revision " + std::to_string(revision) + ".\nSnapshot saved at " +
+                  path.string() + "\n"};
   report.json.number("revision", revision).string("file", path.string());
   return report;
 }
@@ -147,7 +166,8 @@ cli::Exit save_running_member(cli::Arguments& flags) {
     return flags.refuse("give --endpoints for a running member, or --data-dir for a stopped one");
   if (flags.is_on("salvage") || flags.has("wal-dir")) flags.refuse("--salvage and --wal-dir need --data-dir");
   const std::filesystem::path path = flags.operands[0];
-  if (std::error_code error; !path.has_filename() || std::filesystem::is_directory(path, error))
+  if (std::error_code error;
+      !path.has_filename() || std::filesystem::is_directory(path, error) || std::filesystem::is_other(path, error))
     flags.refuse("'" + path.string() + "' is not the name of a file");
   const std::uint64_t kept = flags.number("keep", 1);
   ClientSettings settings = client_settings(flags);

@@ -48,6 +48,7 @@ Status<server::CallFailure> ClusterClient::retry(const Attempt& attempt) {
   const std::size_t endpoints = settings_.endpoints.size();
   // A wrong address or a wrong certificate is reported at once.
   const std::size_t attempts_max = endpoints * (has_answered_ ? rounds_max : 1);
+  passed_over_.clear();
   for (std::size_t attempts = 1;; ++attempts) {
     Status<server::CallFailure> status = client_ == nullptr ? connect() : Done{};
     if (status) status = attempt();
@@ -55,14 +56,23 @@ Status<server::CallFailure> ClusterClient::retry(const Attempt& attempt) {
     if (status || !is_passing(status.error())) return status;
     client_.reset();
     if (attempts == attempts_max) return status;
+    passed_over_.insert_or_assign(endpoint_, status.error());
     endpoint_ = (endpoint_ + 1) % endpoints;
     if (attempts % endpoints == 0) pause(round_pause);
   }
 }
 
 std::string ClusterClient::sentence(const server::CallFailure& failure) const {
+  std::string others;
+  for (const auto& [endpoint, earlier] : passed_over_) {
+    if (endpoint != endpoint_) others += sentence(endpoint, earlier) + "; ";
+  }
+  return others + sentence(endpoint_, failure);
+}
+
+std::string ClusterClient::sentence(std::size_t endpoint, const server::CallFailure& failure) const {
   const bool may_lack_tls = !has_answered_ && failure.kind == server::CallFailure::Kind::closed_by_server;
-  const Url& url = settings_.endpoints[endpoint_];
+  const Url& url = settings_.endpoints[endpoint];
   // The errors of a connection attempt begin with the address.
   const std::string place = failure.text.starts_with(address_text(url.host, url.port)) ? "" : to_string(url) + ": ";
   return place + to_notation(failure.text) + (may_lack_tls ? "; does it expect TLS, or a certificate?" : "");

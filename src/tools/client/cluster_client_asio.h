@@ -4,6 +4,7 @@
 #define METASTORE_TOOLS_CLIENT_CLUSTER_CLIENT_ASIO_H_
 
 #include <functional>
+#include <map>
 
 #include "server/client/blocking_client_asio.h"
 #include "tools/client/client_networks_asio.h"
@@ -38,17 +39,20 @@ class ClusterClient {
     if (!response.ParseFromArray(bytes.value().data(), static_cast<int>(bytes.value().size()))) return foreign_answer();
     return Done{};
   }
+  std::string endpoint() const { return to_string(settings_.endpoints[endpoint_]); }
 
  private:
   Status<server::CallFailure> connect();
   Status<server::CallFailure> sign_in();
+  std::string sentence(std::size_t endpoint, const server::CallFailure& failure) const;
 
   ClientSettings settings_;
   const std::size_t message_bytes_max_;
   const Attempt check_member_;
   ClientNetworks networks_;
   std::size_t endpoint_ = 0;
-  std::unique_ptr<server::BlockingClient> client_;  ///< Null without a connection.
+  std::unique_ptr<server::BlockingClient> client_;          ///< Null without a connection.
+  std::map<std::size_t, server::CallFailure> passed_over_;  ///< By endpoint, in the last retry().
   bool has_answered_ = false;
 };
 
