@@ -14,8 +14,8 @@
 #include "core/replica/boundary/peer_messages.h"
 #include "core/replica/boundary/status.h"
 #include "core/replica/parts.h"
-#include "core/replica/requests/read_server.h"
-#include "core/replica/requests/router.h"
+#include "core/replica/read_server.h"
+#include "core/replica/router.h"
 
 namespace metastore {
 

@@ -1,6 +1,6 @@
 // Serves the ready reads at the end of a turn, within the budget of a step.
-#ifndef METASTORE_CORE_REPLICA_REQUESTS_READ_SERVER_H_
-#define METASTORE_CORE_REPLICA_REQUESTS_READ_SERVER_H_
+#ifndef METASTORE_CORE_REPLICA_READ_SERVER_H_
+#define METASTORE_CORE_REPLICA_READ_SERVER_H_
 
 #include "core/replica/boundary/status.h"
 #include "core/replica/requests/calls.h"
@@ -35,4 +35,4 @@ class ReadServer {
 
 }  // namespace metastore
 
-#endif  // METASTORE_CORE_REPLICA_REQUESTS_READ_SERVER_H_
+#endif  // METASTORE_CORE_REPLICA_READ_SERVER_H_

@@ -1,4 +1,4 @@
-#include "core/replica/requests/router.h"
+#include "core/replica/router.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "core/replica/requests/read_server.h"
+#include "core/replica/read_server.h"
 
 #include <algorithm>
 

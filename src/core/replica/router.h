@@ -1,7 +1,7 @@
 // Validates each request of a client or another member, and passes it to the part that serves it. Most requests get
 // their response at the end of the turn.
-#ifndef METASTORE_CORE_REPLICA_REQUESTS_ROUTER_H_
-#define METASTORE_CORE_REPLICA_REQUESTS_ROUTER_H_
+#ifndef METASTORE_CORE_REPLICA_ROUTER_H_
+#define METASTORE_CORE_REPLICA_ROUTER_H_
 
 #include "core/replica/requests/calls.h"
 #include "core/replica/requests/proposals.h"
@@ -58,4 +58,4 @@ class Router {
 
 }  // namespace metastore
 
-#endif  // METASTORE_CORE_REPLICA_REQUESTS_ROUTER_H_
+#endif  // METASTORE_CORE_REPLICA_ROUTER_H_
