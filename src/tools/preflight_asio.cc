@@ -20,7 +20,7 @@ namespace {
 
 std::string stricter_logins(const std::string& version) {
   return "Authentication is on, and etcd " + version +
-         " may serve calls that MetaStore denies, as the newest releases of etcd do. "
+         " may serve calls that MetaStore denies. The newest releases of etcd deny them too. "
          "Compact, MoveLeader and disarming an alarm need root. MemberList, Status, listing alarms, LeaseGrant and "
          "LeaseTimeToLive need a valid token. "
          "Nested transactions, and a transaction's put with prev_kv or a lease, need rights on all keys involved. "

@@ -52,7 +52,8 @@ backup:
   # The names of the files begin with it. Files of another series are never removed.
   series: backup
   deadlineSeconds: 3600
-  # With monitoring.prometheusRule, an alert fires after so long without a success.
+  # With monitoring.prometheusRule, an alert fires after so long without a success. Allow for two periods of the
+  # schedule.
   alertAfterSeconds: 46800
   # A client's tls.crt and tls.key, and ca.crt. Empty means tls.client.secretName.
   tlsSecretName: ""
@@ -99,7 +100,7 @@ rootPassword:
 tls:
   client:
     secretName: ""
-    # With false, clients need no certificate, and the secret needs no ca.crt.
+    # With false, clients need no certificate, and only backups need the secret's ca.crt.
     requireCertificate: true
   peer:
     # The chart refuses to turn peer TLS on or off later, because the cluster stores the peer URLs.
@@ -147,6 +148,6 @@ tolerations: []
 topologySpreadConstraints: []
 priorityClassName: ""
 podAnnotations: {}
-# Labels for the pods, and for all objects except volume claims. They cannot replace the chart's own labels.
+# Labels for the members' pods, and for all objects except their claims. They cannot replace the chart's own labels.
 podLabels: {}
 commonLabels: {}
