@@ -97,6 +97,15 @@ want_nginx() {
   [[ -x build/nginx/usr/sbin/nginx ]] || unpack nginx build/nginx || say "dev: going on without nginx"
 }
 
+want_haproxy() {
+  local libraries
+  PATH=$PATH:$PWD/build/haproxy/usr/sbin
+  if ! has haproxy && ! unpack haproxy build/haproxy; then say "dev: going on without HAProxy"; return; fi
+  [[ -d build/haproxy ]] || return 0
+  mapfile -t libraries < <(dpkg-deb -f build/haproxy/haproxy_*.deb Depends | grep -oE '\blib[^ ,]+')
+  want_packages "${libraries[@]}"
+}
+
 want_prometheus() {
   local promtool=build/prometheus/usr/bin/promtool
   [[ ! -x $promtool ]] || return 0

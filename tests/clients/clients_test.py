@@ -1,20 +1,14 @@
 """etcd's client libraries work unchanged, with a certificate and a user. Each program here watches a key, puts it with
 a lease under a lock, reads it, and is denied another key. A library that cannot be installed is skipped."""
 
-import shutil
 import subprocess
-import sys
 import unittest
-from pathlib import Path
 
+from tests.clients.libraries import GO, HERE, install
 from tests.integration.authority import Authority
 from tests.integration.servers import HOST, Server, etcdctl, free_ports
 from tests.leftovers import temporary_directory
 from tests.options import BUILD, METASTORE
-
-HERE = Path(__file__).resolve().parent
-
-GO_MODULE = HERE.parent / "bench" / "etcd"
 
 
 class Clients(unittest.TestCase):
@@ -31,16 +25,6 @@ class Clients(unittest.TestCase):
                         "role grant-permission app --prefix readwrite /", "auth enable"):
             self.assertEqual(0, etcdctl(server.endpoint, *command.split())[0], command)
 
-    def install(self, language, *commands):
-        """Runs the commands in a copy of the language's folder, which keeps what they build for the next run."""
-        self.folder = shutil.copytree(HERE / language, Path(BUILD, "tests/clients", language), dirs_exist_ok=True)
-        if not shutil.which(commands[0][0]):
-            self.skipTest(f"{commands[0][0]} is not installed")
-        for command in commands:
-            done = subprocess.run(command, cwd=self.folder, capture_output=True, text=True)
-            if done.returncode != 0:
-                self.skipTest("the library cannot be installed: " + (done.stdout + done.stderr)[-500:])
-
     def output_of(self, *command):
         done = subprocess.run(command, cwd=self.folder, capture_output=True, text=True, timeout=1500)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
@@ -51,27 +35,26 @@ class Clients(unittest.TestCase):
         self.assertRegex(output, r"(?s)^watched hello\nread hello\ndenied .*etcdserver: permission denied")
 
     def test_go_and_the_current_etcdctl(self):
-        self.install("go", ["go", "-C", GO_MODULE, "mod", "download"])
-        self.check("go", "-C", GO_MODULE, "run", HERE / "go" / "main.go")
+        self.folder = install("go", BUILD)
+        self.check(*GO, "run", HERE / "go" / "main.go")
         self.assertEqual("/key\nhello\n", self.output_of(
-            "go", "-C", GO_MODULE, "tool", "etcdctl", f"--endpoints={self.url}", *self.ca.client_flags("client"),
+            *GO, "tool", "etcdctl", f"--endpoints={self.url}", *self.ca.client_flags("client"),
             "--dial-timeout=30s", "--user=alice:secret", "get", "/key"))
 
     def test_python(self):
-        self.install("python", [sys.executable, "-m", "venv", "venv"],
-                     ["venv/bin/python", "-m", "pip", "install", "--no-compile", "-r", "requirements.txt"])
+        self.folder = install("python", BUILD)
         self.check("venv/bin/python", "main.py")
 
     def test_node(self):
-        self.install("node", ["npm", "install", "--ignore-scripts"])
+        self.folder = install("node", BUILD)
         self.check("node", "main.js")
         with Server(METASTORE) as plain:
             self.assertEqual("300 events\n", self.output_of("node", "resume.js", HOST, str(plain.client_port)))
 
     def test_java(self):
-        self.install("java", ["mvn", "-B", "-q", "dependency:copy-dependencies"])
+        self.folder = install("java", BUILD)
         self.check("java", "-cp", "target/dependency/*", "Main.java")
 
     def test_rust(self):
-        self.install("rust", ["cargo", "fetch"])
-        self.check("cargo", "run", "--quiet", "--")
+        self.folder = install("rust", BUILD)
+        self.check("cargo", "run", "--quiet", "--bin=client-test", "--")

@@ -6,6 +6,7 @@ import json
 import os
 import random
 import re
+import signal
 import ssl
 import subprocess
 import tempfile
@@ -14,7 +15,7 @@ import urllib.request
 from collections import Counter
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any
+from typing import Any, Self
 
 from tests.integration.authority import Authority
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
@@ -33,11 +34,11 @@ class Stuck(Exception):
 @dataclasses.dataclass
 class Setup:
     server: str
-    client: str
     is_etcd: bool
     release: str | None  # The program that an upgrade begins with.
-    lease_seconds: int
     draw: random.Random | None  # Draws the order of members.
+    client: str = ""
+    lease_seconds: int = 0
 
 
 @dataclasses.dataclass
@@ -56,7 +57,7 @@ def wait_for(what: str, condition: Callable[[], object], interval: float = 0.1) 
 class Deployment(Cluster):
     """`members` has the members that the cluster lists. All files are in a new folder in `directory`."""
 
-    def __init__(self, setup: Setup, directory: str, binary: str, peer_scheme: str) -> None:
+    def __init__(self, setup: Setup, directory: str, binary: str, peer_scheme: str, count: int = 3) -> None:
         self.setup = setup
         self.folder = Path(tempfile.mkdtemp(dir=directory))
         self.cleanup = contextlib.ExitStack()
@@ -65,14 +66,14 @@ class Deployment(Cluster):
         self.trust(self.authority, self.next_authority, file="both.pem")
         self.trust(self.authority)
         self.issue_certificates()
-        super().__init__(binary, 3, self.tls_flags("--"), self.folder, peer_scheme)
+        super().__init__(binary, count, self.tls_flags("--"), self.folder, peer_scheme)
         for member in self.members:
             member.client_scheme = "https"
             member.arguments += self.tls_flags("--peer-") if peer_scheme == "https" else []
         self.machines = len(self.members)
         self.outcome: Outcome
 
-    def __enter__(self) -> "Deployment":
+    def __enter__(self) -> Self:
         with contextlib.ExitStack() as on_failure:
             on_failure.push(self)
             self.start(*self.members)
@@ -81,16 +82,19 @@ class Deployment(Cluster):
                             "user add app:first", "role add app", "user grant-role app app",
                             "role grant-permission app --prefix readwrite /app/", "auth enable"):
                 self.ctl(*command.split(), done="already exists")
-            with open(self.folder / "client.log", "w", encoding="utf-8") as log:
-                self.client = self.cleanup.enter_context(subprocess.Popen(
-                    [self.setup.client, str(self.setup.lease_seconds), *self.endpoints()], cwd=self.folder, text=True,
-                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log))
-            self.cleanup.callback(self.client.kill)
+            self.start_application()
             on_failure.pop_all()
         return self
 
     def __exit__(self, *_: object) -> None:
         self.cleanup.close()
+
+    def start_application(self) -> None:
+        with open(self.folder / "client.log", "w", encoding="utf-8") as log:
+            self.client = self.cleanup.enter_context(subprocess.Popen(
+                [self.setup.client, str(self.setup.lease_seconds), *self.endpoints()], cwd=self.folder, text=True,
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log))
+        self.cleanup.callback(self.client.kill)
 
     def add_switchboard(self) -> None:
         """Requires: no member has been started."""
@@ -105,7 +109,7 @@ class Deployment(Cluster):
 
     def issue_certificates(self, seconds: int = 86_400) -> None:
         for name in ("member", "client", "root"):
-            self.authority.issue(name, (f"IP:{HOST}", "IP:127.0.0.1"), seconds)
+            self.authority.issue(name, (f"IP:{HOST}", "IP:127.0.0.1", "DNS:server"), seconds)
 
     def tls_flags(self, prefix: str) -> list[str]:
         return [*self.authority.flags("member", prefix), f"{prefix}trusted-ca-file={self.folder}/trusted.pem",
@@ -121,9 +125,12 @@ class Deployment(Cluster):
             raise Stuck("the client has exited: " + (self.folder / "client.log").read_text()[-1_500:])
         return json.loads(line)
 
+    def announce_endpoints(self) -> None:
+        self.ask_client("endpoints", *self.endpoints())
+
     def announce_members(self) -> None:
         """Updates the application's endpoints, and the flags for each member's next start."""
-        self.ask_client("endpoints", *self.endpoints())
+        self.announce_endpoints()
         for member in self.members:
             member.initial_cluster = self.initial_cluster()
 
@@ -156,9 +163,12 @@ class Deployment(Cluster):
         leader = self.leader()
         return sorted(self.members, key=lambda member: member is leader)
 
-    def is_ready(self, member: Server) -> bool:
+    def require_running(self, member: Server) -> None:
         if member.process.poll() is not None:
             raise Stuck(f"{member.name} has exited: {member.log()[-1_500:]}")
+
+    def is_ready(self, member: Server) -> bool:
+        self.require_running(member)
         context = ssl.create_default_context(cafile=self.folder / "both.pem")
         context.load_cert_chain(self.folder / "root.pem", self.folder / "root.key")
         try:
@@ -173,10 +183,23 @@ class Deployment(Cluster):
     def start(self, *members: Server) -> None:
         for member in members:
             self.launch(member)
+        self.await_ready(*members)
+
+    def await_ready(self, *members: Server) -> None:
         wait_for(", ".join(member.name for member in members), lambda: all(map(self.is_ready, members)))
 
     def stop(self, member: Server) -> None:
-        member.terminate(PATIENCE_SECONDS)
+        self.require_running(member)
+        member.signal(signal.SIGTERM)
+        self.await_exit(member)
+
+    def kill(self, member: Server) -> None:
+        self.require_running(member)
+        member.kill()
+
+    def await_exit(self, member: Server) -> None:
+        if (status := member.process.wait(PATIENCE_SECONDS)) < 0 and status != -signal.SIGTERM:
+            raise Stuck(f"{member.name} has crashed: {member.log()[-1_500:]}")
 
     def restart(self, member: Server) -> None:
         self.stop(member)
@@ -207,7 +230,7 @@ class Deployment(Cluster):
         """The member is still running, and the application still uses it."""
         self.members.remove(member)
         self.ctl("member", "remove", self.id_of(member), done="member not found")
-        member.process.wait(PATIENCE_SECONDS)
+        self.await_exit(member)
         self.announce_members()
 
     @contextlib.contextmanager

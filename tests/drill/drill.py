@@ -151,7 +151,7 @@ def main() -> int:
                 print(f"{name}, run {number + 1} of {settings.runs}", flush=True)
                 is_etcd = name == "etcd"
                 # In the sample, a busy machine must not cost the lease.
-                setup = Setup(server, client, is_etcd, release=None if is_etcd else settings.release,
+                setup = Setup(server, is_etcd, release=None if is_etcd else settings.release, client=client,
                               lease_seconds=60 if settings.sample else 15,
                               draw=None if settings.seed is None else random.Random(settings.seed))
                 deadline = time.monotonic() + (SAMPLE_SECONDS if settings.sample else float("inf"))

@@ -151,7 +151,7 @@ def power_off(site: Deployment) -> None:
     """The page cache survives this. The simulator and tests/engine also lose unsynced data."""
     with site.measured():
         for member in site.members:
-            member.kill()
+            site.kill(member)
         site.start(*site.members)
 
 

@@ -23,10 +23,10 @@ class Authority:
     def path(self, file):
         return os.path.join(self.directory, file)
 
-    def issue(self, name, hosts=(f"IP:{HOST}",), seconds=2 * 86_400):
+    def issue(self, name, hosts=(f"IP:{HOST}",), seconds=2 * 86_400, subject=None):
         """The files appear at once, as a tool for certificates replaces them."""
         self.openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "new.key",
-                     "-out", "new.csr", "-subj", f"/CN={name}")
+                     "-out", "new.csr", "-subj", subject or f"/CN={name}")
         with open(self.path("extensions"), "w", encoding="ascii") as extensions:
             extensions.write(f"subjectAltName={','.join(hosts)}\n")
         self.sign("issued", "-in", "new.csr", "-out", "new.pem", "-notext", "-preserveDN", "-extfile", "extensions",

@@ -8,7 +8,7 @@ import asyncio
 import contextlib
 import os
 import threading
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Self
 
 from tests.integration.servers import HOST, Server, free_ports
@@ -28,6 +28,7 @@ class Switchboard:
         self.cuts: set[Pair] = set()
         self.delays: dict[str, float] = {}  # In further seconds each way, by the name of the member.
         self.dropping: set[str] = set()  # At these members, a large packet is lost, and blocks its connection.
+        self.breaking: dict[str, int] = {}  # A connection of these names breaks after so many bytes.
         self.bytes_per_second = bytes_per_second
         self.round_trip = round_trip_seconds
         self.loop = asyncio.new_event_loop()
@@ -47,6 +48,7 @@ class Switchboard:
         self.cuts.clear()
         self.delays.clear()
         self.dropping.clear()
+        self.breaking.clear()
 
     def caller(self, port: int) -> str:
         """The member whose process owns the socket at this local port."""
@@ -67,10 +69,11 @@ class Switchboard:
     def arrival(self, pair: Pair) -> float:
         return self.loop.time() + self.round_trip / 2 + max(self.delays.get(name, 0) for name in pair)
 
-    def before(self, target_port: int, port: int = 0, called: str = "") -> int:
+    def before(self, target_port: int | Callable[[], int], port: int = 0, called: str = "") -> int:
         """Returns the port that leads to `target_port` over this network."""
         def on_accepted(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-            self.connections.append(self.loop.create_task(self.connect(reader, writer, target_port, called)))
+            target = target_port() if callable(target_port) else target_port
+            self.connections.append(self.loop.create_task(self.connect(reader, writer, target, called)))
 
         listening = asyncio.start_server(on_accepted, HOST, port, limit=CHUNK_BYTES)
         self.listeners.append(asyncio.run_coroutine_threadsafe(listening, self.loop).result())
@@ -80,7 +83,8 @@ class Switchboard:
                       called: str) -> None:
         try:
             due = self.loop.time() + self.round_trip
-            pair = frozenset((called, called and self.caller(writer.get_extra_info("peername")[1])))
+            caller = self.caller(writer.get_extra_info("peername")[1]) if called and self.members else ""
+            pair = frozenset((called, caller))
             await asyncio.sleep(due - self.loop.time())
             far_reader, far_writer = await asyncio.open_connection(HOST, target_port, limit=CHUNK_BYTES)
             with contextlib.closing(far_writer):
@@ -114,6 +118,7 @@ class Switchboard:
                 under_way.put_nowait((self.arrival(pair), chunk))
 
         async def deliver() -> None:
+            carried = 0
             while True:
                 due, chunk = await under_way.get()
                 await asyncio.sleep(due - self.loop.time())
@@ -121,6 +126,9 @@ class Switchboard:
                     await asyncio.sleep(0.01)
                 if not chunk:
                     return writer.write_eof()
+                for limit in {self.breaking.get(name) for name in pair}:
+                    if limit is not None and (carried := carried + len(chunk)) > limit:
+                        raise ConnectionResetError
                 writer.write(chunk)
                 await writer.drain()
                 acknowledgements.put_nowait((self.arrival(pair), len(chunk)))
@@ -137,13 +145,15 @@ class Switchboard:
                 task.cancel()
             await asyncio.gather(*tasks, return_exceptions=True)
 
+    def take_over(self, member: Server) -> None:
+        taken = {port for one in self.members for port in (one.client_port, one.peer_port, one.peer_listen_port)}
+        member.peer_listen_port = next(port for port in free_ports(len(taken) + 1) if port not in taken)
+        self.before(member.peer_listen_port, member.peer_port, member.name)
+
     def __enter__(self) -> Self:
         self.thread.start()
-        taken = {port for member in self.members for port in (member.client_port, member.peer_port)}
-        ports = [port for port in free_ports(3 * len(self.members)) if port not in taken]
-        for member, port in zip(self.members, ports, strict=False):
-            member.peer_listen_port = port
-            self.before(port, member.peer_port, member.name)
+        for member in self.members:
+            self.take_over(member)
         return self
 
     def __exit__(self, *_: object) -> None:

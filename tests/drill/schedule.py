@@ -1,0 +1,151 @@
+"""The faults of the random drill, and how a seed draws them.
+
+A schedule has up to four tracks: members, links between members, links of clients, and load. The steps of a track
+follow each other, and the tracks overlap. The seed fixes the steps, but not the timing of real processes."""
+
+import dataclasses
+import random
+import signal
+import time
+from collections.abc import Callable
+
+from tests.clients.libraries import DOWNLOADS
+from tests.drill import procedures
+from tests.drill.application import ROUTES
+from tests.drill.deployment import Deployment
+from tests.drill.random_site import RandomSite
+from tests.integration.servers import Server
+
+LIBRARIES = list(DOWNLOADS)
+# Patroni does not speak gRPC, and the proxy drops the header that has the Rust client's token.
+WITHOUT_GRPC_PROXY = ("patroni", "rust")
+
+
+@dataclasses.dataclass(frozen=True)
+class Fault:
+    name: str
+    run: Callable[[RandomSite, "Step"], object]
+    seconds: tuple[int, int]  # The range of its duration. For a procedure or a load, it is an estimate.
+    weight: int = 1
+    is_outage: bool = True  # It may cost a lease.
+
+
+@dataclasses.dataclass(frozen=True)
+class Step:
+    fault: Fault
+    pause: float  # Before it.
+    seconds: float
+    number: int  # Picks members and sizes.
+    libraries: list[str]  # Those that it concerns.
+
+    def pick(self, members: list[Server], offset: int = 0) -> Server:
+        return members[(self.number + offset) % len(members)]
+
+
+def kill(site: RandomSite, step: Step) -> None:
+    site.kill(member := step.pick(site.members))
+    time.sleep(step.seconds)
+    site.start(member)
+
+
+def pause(site: RandomSite, step: Step) -> None:
+    (member := step.pick(site.members)).signal(signal.SIGSTOP)
+    time.sleep(step.seconds)
+    member.signal(signal.SIGCONT)
+
+
+def hang_leader(site: RandomSite, step: Step) -> None:
+    with site.leader().slow_syncs(600):
+        time.sleep(step.seconds)
+
+
+def hang_follower(site: RandomSite, step: Step) -> None:
+    leader = site.leader()
+    with step.pick([member for member in site.members if member is not leader]).slow_syncs(600):
+        time.sleep(step.seconds)
+
+
+def replace_machine(site: Deployment) -> None:
+    member = site.in_order()[0]
+    site.add_member()
+    site.remove_member(member)
+
+
+def procedure(name: str, run: Callable[[Deployment], object], seconds: int) -> Fault:
+    return Fault(name, lambda site, _: run(site), (seconds, seconds))
+
+
+def between_members(name: str, begin: Callable[[RandomSite, Server, Server], None]) -> Fault:
+    def run(site: RandomSite, step: Step) -> None:
+        begin(site, step.pick(site.members), step.pick(site.members, 1))
+        time.sleep(step.seconds)
+        site.network.heal()
+
+    return Fault(name, run, (2, 20))
+
+
+def stall_links(site: RandomSite, step: Step) -> None:
+    site.links.cuts.update(frozenset((library, "")) for library in step.libraries)
+    time.sleep(step.seconds)
+    site.links.heal()
+
+
+def break_links(site: RandomSite, step: Step) -> None:
+    """The links are down at first, and then unreliable."""
+    for size in (0, step.number % 3_000_000):
+        site.links.breaking.update(dict.fromkeys(step.libraries, size))
+        time.sleep(step.seconds / 2)
+    site.links.heal()
+
+
+def compact(site: RandomSite, step: Step) -> None:
+    site.ctl("compact", str(max(1, site.revision() - step.number % 100)), done="has been compacted")
+
+
+MEMBERS = [
+    Fault("kill", kill, (0, 10), 4),
+    Fault("pause", pause, (1, 12), 3),
+    Fault("leader's disk hangs", hang_leader, (3, 30), 2),
+    Fault("follower's disk hangs", hang_follower, (10, 45), 4, is_outage=False),
+    procedure("rolling restart", procedures.rolling_restart, 15),
+    procedure("power-off of all", procedures.power_off, 4),
+    procedure("renewal of certificates", Deployment.issue_certificates, 1),
+    procedure("new address for one member", lambda site: procedures.move(site, site.in_order()[:1]), 5),
+    procedure("replacing a machine", replace_machine, 10),
+    procedure("two more members and back", procedures.grow_and_shrink, 20),
+    procedure("defragmentation", lambda site: site.ctl("defrag", at=site.in_order()[0]), 1),
+    procedure("backup", procedures.back_up, 1),
+]
+PEER_LINKS = [
+    between_members("slow links", lambda site, one, _: site.network.delays.update({one.name: 0.3})),
+    between_members("wrong MTU", lambda site, one, _: site.network.dropping.add(one.name)),
+    between_members("one link is cut", lambda site, one, other: site.network.cut(one, other)),
+    between_members("a member is cut off", lambda site, one, _: site.network.isolate(one)),
+]
+CLIENT_LINKS = [Fault("client links stall", stall_links, (1, 10)), Fault("client links break", break_links, (1, 20), 2)]
+LOADS = [
+    Fault("burst", lambda site, step: site.load(step.number, step.number % 1_200, 2_000), (2, 2), is_outage=False),
+    Fault("large values", lambda site, step: site.load(step.number, 12, step.number % 600_000), (1, 1), 4, False),
+    Fault("compaction", compact, (1, 1), is_outage=False),
+]
+# Each with its share of the schedules, and its longest pause. Some bugs show only where other faults are absent.
+TRACKS = [(MEMBERS, 1, 15), (PEER_LINKS, 0.5, 40), (CLIENT_LINKS, 0.6, 20), (LOADS, 1, 15)]
+
+
+class Schedule:
+    def __init__(self, seed: int, seconds: int) -> None:
+        draw = random.Random(seed)
+        self.seed = seed
+        self.members = draw.choice((3, 3, 5))
+        self.is_mixed = draw.random() < 0.25
+        self.routes = {one: draw.choice(ROUTES[:-1] if one in WITHOUT_GRPC_PROXY else ROUTES) for one in LIBRARIES}
+        self.tracks: list[list[Step]] = []
+        for faults, _, longest_pause in [track for track in TRACKS if draw.random() < track[1]]:
+            steps: list[Step] = []
+            while (left := seconds - sum(step.pause + step.seconds for step in steps)) > 1:
+                fault = draw.choices(faults, [one.weight for one in faults])[0]
+                libraries = draw.sample(LIBRARIES, draw.randint(1, 5)) if faults is CLIENT_LINKS else LIBRARIES
+                before = min(draw.uniform(0, longest_pause), left / 2)
+                steps.append(Step(fault, before, min(draw.uniform(*fault.seconds), left), draw.getrandbits(30),
+                                  libraries))
+            self.tracks.append(steps)
