@@ -3,7 +3,7 @@
 import bisect
 import itertools
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sized
 from typing import NamedTuple
 
 from tests.drill.application import LEASE_SECONDS, Report
@@ -76,5 +76,6 @@ def judge(reports: list[Report], history: History) -> tuple[Counter[str], list[s
         failures.append(f"lost {len(writes)} acknowledged writes, first {writes[0]}")
     if events:
         failures.append(f"lost {len(events)} events without an error, first revision {events[0]}")
-    counted = (of_kind(reports, "put"), of_kind(reports, "failed"), lost_leases(reports), writes, events, skipped)
+    counted: list[Sized] = [of_kind(reports, "put"), of_kind(reports, "failed"), lost_leases(reports), writes, events,
+                            skipped]
     return Counter(dict(zip(COLUMNS, map(len, counted), strict=True))), failures
