@@ -101,7 +101,9 @@ class Membership(unittest.TestCase):
                 wiped = subprocess.run(lost.command() + arguments, capture_output=True, text=True, timeout=60,
                                        check=False)
                 self.assertEqual(1, wiped.returncode, wiped.stderr)
-                self.assertIn("has run before, on another data directory", wiped.stderr)
+                is_stored = KEEPS_STATE and "--engine=memory" not in arguments
+                cause = "on another data directory" if is_stored else "and --engine=memory keeps nothing"
+                self.assertIn(f"has run before, {cause}", wiped.stderr)
                 self.assertIn("remove it with 'member remove'", wiped.stderr)
             self.check(eventually(lambda: etcdctl(others[0].endpoint, "member", "remove", ids(others[0])["m3"]),
                                   "unhealthy cluster"))
