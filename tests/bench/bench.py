@@ -177,6 +177,10 @@ class Bench:
                 server.kill()
                 remove_directory(server.directory)
 
+    def slow_disk(self, seconds: float) -> list[str]:
+        """The wrapper of a server whose syncs take so much longer."""
+        return [os.path.join(os.path.dirname(self.load_client), "slow_disk"), f"{seconds * 1e6:.0f}"] if seconds else []
+
     @staticmethod
     def listen_with_tls(server: Server, encrypted: str, is_http_apart: bool) -> None:
         """Its own endpoint stays without TLS, for health checks."""
@@ -384,10 +388,7 @@ class Bench:
     def slow_disk_rows(self) -> None:
         if not self.wanted("slow_disk"):
             return
-        # With -D, the server is the process that is started, and strace runs beside it.
-        delay = ["strace", "-D", "-f", "-qq", "-o", os.devnull, "--seccomp-bpf", "-e", "trace=fdatasync", "-e",
-                 "inject=fdatasync:delay_exit=2000"]
-        with self.servers(has_floor=True, wrapper=delay) as servers:
+        with self.servers(has_floor=True, wrapper=self.slow_disk(0.002)) as servers:
             for server in servers.values():
                 self.client(server.start(), "fill")
             self.add_rate_and_cpu("put, 64 in flight, a sync takes 2 ms", self.calls(servers, "put", 64, writes=True),

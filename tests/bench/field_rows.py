@@ -110,13 +110,10 @@ class FieldRows:
 
     def join(self, round_trip: float, sync_seconds: float, side: str) -> float:
         """From the start of a learner until it has applied the snapshot. etcd may serve only seconds later."""
-        calls = "fsync,fdatasync"
-        delay = ["strace", "-D", "-f", "-qq", "-o", "/dev/null", "--seccomp-bpf", "-e", f"trace={calls}", "-e",
-                 f"inject={calls}:delay_exit={int(sync_seconds * 1e6)}"]
         ports = free_ports(4)
         with (self.server(side, arguments=SHORT_LOG, ports=ports[:2]) as leader,
               self.server(side, arguments=["--initial-cluster-state=existing"], name="m2", ports=ports[2:],
-                          wrapper=delay if sync_seconds > 0 else []) as joining,
+                          wrapper=self.bench.slow_disk(sync_seconds)) as joining,
               Switchboard([leader, joining] if round_trip > 0 else [], round_trip)):
             self.bench.client(leader.start(), "put", requests=self.pods, keys=10**9, value=POD_BYTES, in_flight=16)
             seconds_until(lambda: succeeds(leader, "cluster/member/add", peerURLs=[joining.peer_url], isLearner=True))

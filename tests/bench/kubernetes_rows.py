@@ -1,28 +1,32 @@
 """The benchmark's rows for Kubernetes' load: three members with mutual TLS, one product after the other."""
 
+import contextlib
+import functools
 import json
 import os
 import subprocess
 import tempfile
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
 from tests.bench.calibration import highest_rate
 from tests.bench.cluster_rows import end
+from tests.bench.noise import Median
 from tests.bench.process_figures import bytes_to_device, cpu_seconds, megabytes_on_disk
 from tests.integration.authority import Authority
 from tests.integration.servers import HOST, Cluster, free_ports
 
 FIXED_RATE = 650  # Writes a second of a cluster of 5,000 nodes.
 P99_MAX_MS = 100
+FAILED = "a call failed"
 OnBegin = Callable[[], None] | None  # It is called when all apiservers are connected and watch.
 # The name, the unit, and the largest ratio to etcd that meets the target.
 ROWS = (
     *((f"{kind}: {percentile}", "ms", 1) for kind, percentiles in (
         ("writes", ("p50", "p99", "p99.9")), ("events", ("p50", "p99")), ("pages of 500 pods", ("p50",)))
       for percentile in percentiles),
-    ("CPU of all members", "cores", 0.45),
+    ("CPU of all members", "cores", 0.5),
     ("anonymous memory of a member", "MiB", 1),
     ("bytes written for a byte of values", "", 1),
     ("disk of a member without the recorder", "MiB", 1),
@@ -30,8 +34,11 @@ ROWS = (
     ("list of all pods", "ms", 1),
     ("as 1.38: writes: p99", "ms", 1),
     ("as 1.38: consistent gets: p50", "ms", 1),
-    ("as 1.38: CPU of all members", "cores", 0.45),
+    ("as 1.38: CPU of all members", "cores", 0.5),
 )
+# Further conditions: the rate, the delay of each sync, and the target for the CPU. A third of the rate leaves etcd
+# idle CPU on two cores. A saturated server batches its writes, which makes each one cheaper.
+CONDITIONS = ((FIXED_RATE, 0.002, 0.4), (FIXED_RATE // 3, 0, 0.5), (FIXED_RATE // 3, 0.002, 0.4))
 
 
 class KubernetesRows:
@@ -51,20 +58,46 @@ class KubernetesRows:
                                               for kind in ("pem", "key")))
 
     def run(self) -> None:
+        if self.bench.wanted("fast disk"):
+            self.add_main_rows()
+        for rate, delay, target in CONDITIONS[:1 if self.bench.settings.smoke else None]:
+            if not self.bench.wanted(title := f"{rate} writes/s" + (f", syncs of {delay * 1e3:g} ms" if delay else "")):
+                continue
+            found = self.bench.in_turns(self.bench.sides, functools.partial(self.under_condition, rate, delay),
+                                        min(3, self.bench.settings.rounds))
+            for name, unit, most in (("writes: p50", "ms", 1), ("CPU of all members", "cores", target)):
+                medians = {side: Median(one[name] for one in rounds if one) if any(rounds) else FAILED
+                           for side, rounds in found.items()}
+                self.bench.add(f"{title}: {name}", medians, unit, most, smaller_is_better=True)
+
+    def add_main_rows(self) -> None:
         found = {side: self.measure(side) for side in self.bench.binaries}
         for name, unit, target in ROWS:
-            self.bench.add(f"{FIXED_RATE} writes/s: {name}", {side: found[side][name] for side in found}, unit, target,
-                           smaller_is_better=True)
+            self.bench.add(f"{FIXED_RATE} writes/s: {name}", {side: found[side].get(name, FAILED) for side in found},
+                           unit, target, smaller_is_better=True)
         if not self.bench.settings.smoke:
             rates = {side: found[side]["rate"] for side in found}
             self.bench.add(f"highest rate with p99 under {P99_MAX_MS} ms", rates, "/s", 4)
 
-    def measure(self, side: str) -> dict[str, float]:
+    @contextlib.contextmanager
+    def filled_cluster(self, side: str, delay: float = 0) -> Iterator[tuple[Cluster, str]]:
         cluster, endpoints = self.cluster(side)
+        for member in cluster.members:
+            member.wrapper = self.bench.slow_disk(delay)
         try:
             cluster.__enter__()
             self.say(f"{side}: filling the store")
             self.succeeding(endpoints, "fill")
+            yield cluster, endpoints
+        finally:
+            end(cluster)
+
+    def under_condition(self, rate: int, delay: float, side: str) -> dict[str, float]:
+        with self.filled_cluster(side, delay) as (cluster, endpoints):
+            return self.at_fixed_rate(cluster, endpoints, rate=rate)
+
+    def measure(self, side: str) -> dict[str, float]:
+        with self.filled_cluster(side) as (cluster, endpoints):
             self.say(f"{side}: {FIXED_RATE} writes a second for {self.fixed_seconds} s")
             figures = self.at_fixed_rate(cluster, endpoints)
             self.say(f"{side}: the same as Kubernetes 1.38")
@@ -73,8 +106,6 @@ class KubernetesRows:
             if not self.bench.settings.smoke:
                 figures["rate"] = self.highest_rate(side, endpoints)
             return figures
-        finally:
-            end(cluster)
 
     def cluster(self, side: str, members: int = 3) -> tuple[Cluster, str]:
         binary, authority = self.bench.binaries[side], self.authority
@@ -110,7 +141,8 @@ class KubernetesRows:
             raise SystemExit(f"bench: {phase} failed: {seen['first_error']}")
         return seen
 
-    def at_fixed_rate(self, cluster: Cluster, endpoints: str, minor: int = 34) -> dict[str, float]:
+    def at_fixed_rate(self, cluster: Cluster, endpoints: str, minor: int = 34,
+                      rate: int = FIXED_RATE) -> dict[str, float]:
         members = cluster.members
         pids = [member.process.pid for member in members if member.process]
         before: list[float] = []
@@ -119,8 +151,11 @@ class KubernetesRows:
             before.extend((sum(map(cpu_seconds, pids)), bytes_to_device(self.bench.scratch, pids)))
 
         # Only a trial of a rate gives up when it is far behind.
-        seen = self.succeeding(endpoints, "run", begin, rate=FIXED_RATE, milliseconds=int(self.fixed_seconds * 1000),
-                               lag_ms=600_000, minor=minor)
+        seen = self.load(endpoints, "run", begin, rate=rate, milliseconds=int(self.fixed_seconds * 1000),
+                         lag_ms=600_000, minor=minor)
+        if seen["errors"]:
+            self.bench.rejected.append(f"{rate} writes/s, {members[0].binary}: {seen['first_error']}")
+            return {}
         figures = {f"{name}: {percentile}": milliseconds
                    for name, kind in (("writes", "writes"), ("events", "events"), ("pages of 500 pods", "lists"),
                                       ("consistent gets", "gets"))

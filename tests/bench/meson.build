@@ -5,6 +5,7 @@ kubernetes_client = executable('kubernetes_client', 'kubernetes_client.cc', incl
   dependencies: [api_dep, script_dep, openssl_dep], build_by_default: false)
 floor_server = executable('floor_server', 'floor_server.cc', include_directories: root_inc,
   dependencies: [api_dep, net_dep, tls_dep, storage_posix_dep, script_dep, allocator_dep], build_by_default: false)
+slow_disk = executable('slow_disk', 'slow_disk.cc', dependencies: threads_dep, build_by_default: false)
 if part != 'all'
   subdir_done()
 endif
@@ -14,13 +15,13 @@ test('training', python_test, suite: 'slow', timeout: 120,
   depends: [metastore, load_client, kubernetes_client, floor_server],
   args: [files('training.py'), meson.project_build_root(), '--smoke'])
 if etcd.found()
-  test('bench smoke', python_test, suite: 'slow', timeout: 120, depends: floor_server,
+  test('bench smoke', python_test, suite: 'slow', timeout: 120, depends: [floor_server, slow_disk],
     args: [files('bench.py'), metastore, etcd.full_path(), load_client, '--smoke',
       '--json=' + meson.current_build_dir() / 'smoke.json'])
-  test('bench smoke, Kubernetes', python_test, suite: 'slow', timeout: 120, depends: kubernetes_client,
+  test('bench smoke, Kubernetes', python_test, suite: 'slow', timeout: 180, depends: [kubernetes_client, slow_disk],
     args: [files('bench.py'), metastore, etcd.full_path(), load_client, 'kubernetes', '--smoke',
       '--json=' + meson.current_build_dir() / 'smoke_kubernetes.json'])
-  test('bench smoke, field', python_test, suite: 'ecosystem', timeout: 300,
+  test('bench smoke, field', python_test, suite: 'ecosystem', timeout: 300, depends: slow_disk,
     args: [files('bench.py'), metastore, metastore, load_client, 'field', '--smoke',
       '--json=' + meson.current_build_dir() / 'smoke_field.json'])
   test('bench smoke, a large store', python_test, suite: 'ecosystem', timeout: 300, depends: kubernetes_client,
