@@ -38,12 +38,18 @@ std::array<std::uint64_t, 2> LoopAsio::entropy() {
 
 void LoopAsio::run_soon(port::Task& task) {
   if (task.place.soon != 0) return;
-  if (soon_.empty()) boost::asio::post(context_, [this] { run_batch(); });
+  if (!is_batch_due_) post_batch();
   soon_.push_back(&task);
   task.place.soon = soon_.size();
 }
 
+void LoopAsio::post_batch() {
+  is_batch_due_ = true;
+  boost::asio::post(context_, [this] { run_batch(); });
+}
+
 void LoopAsio::run_batch() {
+  if (context_.stopped()) return post_batch();
   ++batches_;
   // A task that is added meanwhile joins the batch, unless it has run in it. Then it waits until the sockets were read.
   for (std::size_t i = 0; i < soon_.size(); ++i) {
@@ -54,7 +60,8 @@ void LoopAsio::run_batch() {
   }
   std::erase(soon_, nullptr);
   for (std::size_t i = 0; i < soon_.size(); ++i) soon_[i]->place.soon = i + 1;
-  if (!soon_.empty()) boost::asio::post(context_, [this] { run_batch(); });
+  is_batch_due_ = false;
+  if (!soon_.empty()) post_batch();
 }
 
 void LoopAsio::run_at(port::Task& task, Instant at) {

@@ -1,8 +1,8 @@
 // The loop of a real member: Asio's io_context on one thread, the system's clocks and its entropy.
-// run_soon() collects tasks into one batch, which runs after the handlers that are already ready. So everything that
-// arrived in this turn is in the host's inbox before the host steps. A task that another task schedules joins the
-// batch, but no task runs twice in it. All functions are called on the loop's thread; other threads only post handlers
-// to context() (worker_asio, io_threads_asio).
+// run_soon() collects tasks into one batch, which runs after all ready sockets were read. So everything that arrived in
+// this turn is in the host's inbox before the host steps. A task that another task schedules joins the batch, but no
+// task runs twice in it. All functions are called on the loop's thread; other threads only post handlers to context()
+// (worker_asio, io_threads_asio).
 #ifndef METASTORE_NET_LOOP_ASIO_H_
 #define METASTORE_NET_LOOP_ASIO_H_
 
@@ -39,6 +39,15 @@ class LoopAsio final : public port::Loop {
   void run_at(port::Task& task, Instant at) override;
   void cancel(port::Task& task) override;
 
+  /// For a handler: calls `deliver`, and then runs the tasks that it has scheduled. A batch that is posted to Asio
+  /// costs one more epoll_wait.
+  template <typename Deliver>
+  void run_turn(Deliver deliver) {
+    const bool is_posted = std::exchange(is_batch_due_, true);
+    deliver();
+    if (!is_posted) run_batch();
+  }
+
   boost::asio::io_context& context() { return context_; }
   Poller& poller() { return poller_; }
   SocketBudget& sockets() { return sockets_; }
@@ -50,6 +59,7 @@ class LoopAsio final : public port::Loop {
   std::span<char> read_buffer() { return read_buffer_; }
 
  private:
+  void post_batch();
   void run_batch();
   void clear_deadline(port::Task& task);
   void arm();
@@ -59,10 +69,11 @@ class LoopAsio final : public port::Loop {
   IoThreads* io_threads_ = nullptr;
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
-  Poller poller_{context_};
+  Poller poller_{*this};
   boost::asio::steady_timer timer_;
   std::vector<port::Task*> soon_;  ///< In order; a canceled task leaves a null. Task::Place::soon is its index + 1.
   std::uint64_t batches_ = 0;
+  bool is_batch_due_ = false;  ///< It is posted, runs, or follows in run_turn().
   std::set<std::pair<Instant, port::Task*>> deadlines_;
   std::array<char, 64 * 1024> read_buffer_;
   Instant armed_at_ = Instant::never();  ///< When the timer fires; it may be earlier than the first deadline.

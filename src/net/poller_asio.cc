@@ -4,10 +4,11 @@
 #include <cerrno>
 
 #include "core/base/assert.h"
+#include "net/loop_asio.h"
 
 namespace metastore::net {
 
-Poller::Poller(boost::asio::io_context& context) : set_(context, ::epoll_create1(EPOLL_CLOEXEC)) { wait(); }
+Poller::Poller(LoopAsio& loop) : loop_(loop), set_(loop.context(), ::epoll_create1(EPOLL_CLOEXEC)) { wait(); }
 
 bool Poller::await(int socket, User& user, std::uint32_t events) {
   if (events == user.awaited_) return true;
@@ -25,16 +26,20 @@ bool Poller::await(int socket, User& user, std::uint32_t events) {
 void Poller::wait() {
   set_.async_wait(boost::asio::posix::stream_descriptor::wait_read, [this](const boost::system::error_code& error) {
     ASSERT(!error);
-    const int count = ::epoll_wait(set_.native_handle(), events_.data(), static_cast<int>(events_.size()), 0);
-    ASSERT(count >= 0 || errno == EINTR);
-    for (unreported_ = std::span(events_).first(std::max(count, 0)); !unreported_.empty();) {
-      const epoll_event event = unreported_.front();
-      unreported_ = unreported_.subspan(1);
-      if (auto* const user = static_cast<User*>(event.data.ptr))
-        user->on_ready((event.events & (EPOLLERR | EPOLLHUP)) != 0 ? user->awaited_ : user->awaited_ & event.events);
-    }
+    loop_.run_turn([this] { report(); });
     wait();
   });
+}
+
+void Poller::report() {
+  const int count = ::epoll_wait(set_.native_handle(), events_.data(), static_cast<int>(events_.size()), 0);
+  ASSERT(count >= 0 || errno == EINTR);
+  for (unreported_ = std::span(events_).first(std::max(count, 0)); !unreported_.empty();) {
+    const epoll_event event = unreported_.front();
+    unreported_ = unreported_.subspan(1);
+    if (auto* const user = static_cast<User*>(event.data.ptr))
+      user->on_ready((event.events & (EPOLLERR | EPOLLHUP)) != 0 ? user->awaited_ : user->awaited_ & event.events);
+  }
 }
 
 }  // namespace metastore::net

@@ -7,12 +7,13 @@
 #include <sys/epoll.h>
 
 #include <array>
-#include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <cstdint>
 #include <span>
 
 namespace metastore::net {
+
+class LoopAsio;
 
 class Poller {
  public:
@@ -27,7 +28,7 @@ class Poller {
     std::uint32_t awaited_ = 0;
   };
 
-  explicit Poller(boost::asio::io_context& context);
+  explicit Poller(LoopAsio& loop);
 
   /// `events`: EPOLLIN, EPOLLOUT or both. They must be set to 0 before the socket is closed or the user is destroyed.
   /// Returns false if the kernel has no room for the socket.
@@ -35,7 +36,9 @@ class Poller {
 
  private:
   void wait();
+  void report();
 
+  LoopAsio& loop_;
   boost::asio::posix::stream_descriptor set_;
   /// If more sockets are ready, the kernel reports them in turn.
   std::array<epoll_event, 128> events_;

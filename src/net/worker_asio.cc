@@ -6,8 +6,11 @@
 #include <unistd.h>
 
 #include <boost/asio/post.hpp>
+#include <cerrno>
 #include <utility>
 #include <vector>
+
+#include "core/base/assert.h"
 
 namespace metastore::net {
 namespace {
@@ -58,7 +61,10 @@ struct WorkerAsio::Returned {
 };
 
 WorkerAsio::WorkerAsio(LoopAsio& loop, const char* name, Kind kind)
-    : loop_(loop), returned_(std::make_shared<Returned>()), thread_([this, name, kind] { work(name, kind); }) {}
+    : loop_(loop), returned_(std::make_shared<Returned>()) {
+  ASSERT(::sem_init(&wanted_, 0, 0) == 0);
+  thread_ = std::thread([this, name, kind] { work(name, kind); });
+}
 
 WorkerAsio::~WorkerAsio() {
   returned_->open = false;
@@ -66,8 +72,9 @@ WorkerAsio::~WorkerAsio() {
     const std::lock_guard lock(mutex_);
     stopping_ = true;
   }
-  wanted_.notify_one();
+  ASSERT(::sem_post(&wanted_) == 0);
   thread_.join();
+  ::sem_destroy(&wanted_);
 }
 
 void WorkerAsio::submit(port::Job& job) {
@@ -75,7 +82,7 @@ void WorkerAsio::submit(port::Job& job) {
     const std::lock_guard lock(mutex_);
     jobs_.push_back(&job);
   }
-  wanted_.notify_one();
+  ASSERT(::sem_post(&wanted_) == 0);
 }
 
 void WorkerAsio::work(const char* name, Kind kind) {
@@ -83,9 +90,9 @@ void WorkerAsio::work(const char* name, Kind kind) {
   if (kind == Kind::bulk) give_way_to_other_threads();
   for (;;) {
     port::Job* job = nullptr;
+    while (::sem_wait(&wanted_) != 0) ASSERT(errno == EINTR);
     {
-      std::unique_lock lock(mutex_);
-      wanted_.wait(lock, [this] { return stopping_ || !jobs_.empty(); });
+      const std::lock_guard lock(mutex_);
       if (stopping_) return;
       job = jobs_.front();
       jobs_.pop_front();
@@ -97,7 +104,9 @@ void WorkerAsio::work(const char* name, Kind kind) {
       first = returned_->jobs.empty();
       returned_->jobs.push_back(job);
     }
-    if (first) boost::asio::post(loop_.context(), [returned = returned_] { returned->deliver(); });
+    if (!first) continue;
+    boost::asio::post(loop_.context(),
+                      [&loop = loop_, returned = returned_] { loop.run_turn([&] { returned->deliver(); }); });
   }
 }
 

@@ -4,7 +4,8 @@
 #ifndef METASTORE_NET_WORKER_ASIO_H_
 #define METASTORE_NET_WORKER_ASIO_H_
 
-#include <condition_variable>
+#include <semaphore.h>
+
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -37,7 +38,8 @@ class WorkerAsio final : public port::Worker {
   LoopAsio& loop_;
   std::shared_ptr<Returned> returned_;  ///< Shared with handlers that may run after the worker's end.
   std::mutex mutex_;
-  std::condition_variable wanted_;
+  /// A condition variable costs one more system call for each job, and std::counting_semaphore spins before it sleeps.
+  sem_t wanted_{};
   std::deque<port::Job*> jobs_;  ///< Under mutex_.
   bool stopping_ = false;        ///< Under mutex_.
   std::thread thread_;

@@ -64,3 +64,18 @@ class SystemCalls(unittest.TestCase):
 
     def test_ranges_that_arrive_together_share_one_read_and_one_write_without_a_sync(self):
         self.check_bounds("range_bursts", {"recvfrom": 1.2, "sendto": 1.2})
+
+    def test_a_lone_put_asks_epoll_no_more_than_it_must(self):
+        with temporary_directory() as directory:
+            trace = os.path.join(directory, "strace")
+            # The races for locks, and the samples of the memory, depend on time.
+            with Server(METASTORE, wrapper=["strace", "-f", "-s0", "-o", trace, "-e",
+                                            "trace=!futex,pread64,clock_gettime"]) as server:
+                subprocess.run([LOAD_CLIENT, server.endpoint, "put", "requests=300", "in_flight=1", "keys=1"],
+                               capture_output=True, timeout=120, check=True)
+                server.terminate()
+            with open(trace, encoding="utf-8") as lines:
+                calls = " ".join(re.findall(r"^\d+ +(\w+)\(", lines.read(), re.M))
+        # The member's own work falls into some puts.
+        puts = sorted((one.split() for one in calls.split("recvfrom") if "fdatasync" in one), key=len)
+        self.assertLessEqual(len(puts[30]), 9, puts[30])
