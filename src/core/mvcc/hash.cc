@@ -34,6 +34,10 @@ std::uint64_t hash_of(BytesView message, RevisionPair revision, bool is_tombston
   return seeded_hash(message, sub << 1 | (is_tombstone ? 1 : 0));
 }
 
+std::uint64_t hash_of(std::span<const HashedPart> message, RevisionPair revision) {
+  return seeded_hash(message, static_cast<std::uint64_t>(revision.sub) << 1);
+}
+
 std::uint64_t hash_of(BytesView bytes) { return seeded_hash(bytes, 0); }
 
 }  // namespace metastore::mvcc

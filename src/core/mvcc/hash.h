@@ -15,6 +15,8 @@ namespace metastore::mvcc {
 /// Covers the record's message, its position within its revision, and whether it is a tombstone.
 std::uint64_t hash_of(Record record);
 std::uint64_t hash_of(BytesView message, RevisionPair revision, bool is_tombstone);
+/// For the message of a put, in pieces.
+std::uint64_t hash_of(std::span<const HashedPart> message, RevisionPair revision);
 std::uint64_t hash_of(BytesView bytes);
 
 /// XXH3, with AVX2 if the processor has it.

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "core/mvcc/hash.h"
-
 namespace metastore::storage {
 
 using port::StorageResult;
@@ -61,8 +59,12 @@ StorageResult<std::optional<HeadItem>> Rows::head(Table table, BytesView key) co
 StorageResult<BytesView> Rows::value(Table table, BytesView key, const HeadItem& head, Summary& found) {
   if (!head.outline && head.first.size() == head.value_size) return head.first;
   const StorageStatus status =
-      head.outline ? add_pieces(key, head.outline->digest) : add_parts(table, key, head, found);
+      head.outline ? check_pieces(key, head.outline->digest) : add_parts(table, key, head, found);
   if (!status) return status.error();
+  if (head.outline) {
+    value_.assign(put_mark);
+    for (const mvcc::HashedPart& piece : pieces_) value_.append(piece.bytes, piece.size);
+  }
   return BytesView(value_);
 }
 
@@ -77,11 +79,12 @@ StorageStatus Rows::find_part(Table table, BytesView key, std::size_t number, MD
   return damaged(path_, describe_row(table, key) + ": a part of it is missing");
 }
 
-StorageStatus Rows::add_pieces(BytesView key, const mvcc::Digest& digest) {
-  value_.assign(put_mark);
-  StorageStatus status =
-      pieces(key, digest.size, [&](const MDB_val&, const MDB_val& piece) { value_ += to_view(piece); });
-  if (!status || mvcc::hash_of(whole_row_message(value_), *decode_revision(key), false) == digest.hash) return status;
+StorageStatus Rows::check_pieces(BytesView key, const mvcc::Digest& digest) {
+  pieces_.clear();
+  StorageStatus status = pieces(key, digest.size, [&](const MDB_val&, const MDB_val& piece) {
+    pieces_.push_back({to_view(piece).data(), piece.mv_size});
+  });
+  if (!status || mvcc::hash_of(pieces_, *decode_revision(key)) == digest.hash) return status;
   return damaged(path_, describe_row(Table::records, key) + ": the hash of its value does not match");
 }
 

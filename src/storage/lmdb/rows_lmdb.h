@@ -7,8 +7,10 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/host/port/engine.h"
+#include "core/mvcc/hash.h"
 #include "storage/lmdb/environment_lmdb.h"
 #include "storage/schema.h"
 
@@ -28,6 +30,8 @@ class Rows {
 
   /// The checked value of the row with this head. It is valid until the next call. Adds its parts to `found`.
   port::StorageResult<BytesView> value(Table table, BytesView key, const HeadItem& head, Summary& found);
+  /// Checks the pieces of a record's message against its hash, without a copy.
+  port::StorageStatus check_pieces(BytesView key, const mvcc::Digest& digest);
   /// The head of a row. None if there is no such row.
   port::StorageResult<std::optional<HeadItem>> head(Table table, BytesView key) const;
   /// Calls `visit(const MDB_val& name, const MDB_val& piece)` for the pieces of a record's message, in their order. It
@@ -48,14 +52,14 @@ class Rows {
  private:
   /// Requires: `number` is 0, or the last call has found the part before it.
   port::StorageStatus find_part(Table table, BytesView key, std::size_t number, MDB_val& name, MDB_val& item);
-  port::StorageStatus add_pieces(BytesView key, const mvcc::Digest& digest);
   port::StorageStatus add_parts(Table table, BytesView key, const HeadItem& head, Summary& found);
 
   const std::string& path_;
   const Transaction& transaction_;
   const TableHandles& handles_;
   std::optional<TableCursor> parts_;
-  std::string value_;  ///< The value of a row that has parts.
+  std::vector<mvcc::HashedPart> pieces_;  ///< Of the last check_pieces().
+  std::string value_;                     ///< The value of a row that has parts.
 };
 
 }  // namespace metastore::storage

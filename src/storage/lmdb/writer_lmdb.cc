@@ -100,11 +100,15 @@ int Writer::erase(Table table, BytesView key) {
     const auto head = rows.head(table, key);
     if (!head) return MDB_CORRUPTED;
     if (!head.value()) return 0;
-    const auto value = rows.value(table, key, *head.value(), gone);
-    if (!value) return MDB_CORRUPTED;
-    gone.add(head.value()->crc);
-    count = head.value()->outline ? piece_count(value.value().size() - 1) : part_count(value.value().size());
-    erased_bytes_ += key.size() + value.value().size();
+    const HeadItem& item = *head.value();
+    // Only the hash shows that a piece's page belongs to this row.
+    const bool is_sound =
+        item.outline ? rows.check_pieces(key, item.outline->digest).ok() : rows.value(table, key, item, gone).ok();
+    if (!is_sound) return MDB_CORRUPTED;
+    gone.add(item.crc);
+    const std::size_t size = item.outline ? item.outline->digest.size : item.value_size;
+    count = item.outline ? piece_count(size) : part_count(size);
+    erased_bytes_ += key.size() + size;
   }
   summary_.remove(gone);
   MDB_val name = to_value(key);
