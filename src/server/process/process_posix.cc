@@ -6,6 +6,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -33,6 +34,9 @@ constexpr std::uint64_t second = 1'000'000'000;
 constexpr std::chrono::milliseconds sample_interval{250};
 /// On average, the sampler lists at most this many descriptors in an interval. More are counted less often.
 constexpr std::uint64_t descriptors_an_interval = 500;
+/// A process rarely moves to another control group, so the sampler searches for its files less often than it reads
+/// them.
+constexpr std::uint64_t intervals_a_search = 20;
 
 std::string content_of(const char* path) {
   std::ostringstream text;
@@ -89,6 +93,9 @@ std::array<std::uint64_t, 3> counters_in(int file) {
 std::uint64_t bytes_of_pages(std::uint64_t pages) { return pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE)); }
 
 std::uint64_t open_descriptors() {
+  // From Linux 6.2 on, the size of the directory is the count. Source: Documentation/filesystems/proc.rst.
+  if (struct stat status{}; ::stat("/proc/self/fd", &status) == 0 && status.st_size > 0)
+    return static_cast<std::uint64_t>(status.st_size);
   std::error_code error;
   std::uint64_t count = 0;
   for (std::filesystem::directory_iterator entry("/proc/self/fd", error); entry != end(entry); entry.increment(error))
@@ -119,6 +126,34 @@ std::optional<std::vector<std::string>> cgroup_directories(const std::string& ro
   return directories;
 }
 
+/// Nothing if no file descriptor is free.
+std::optional<std::vector<std::string>> memory_limit_files(const std::string& root) {
+  const auto directories = cgroup_directories(root, "memory");
+  if (!directories) return std::nullopt;
+  std::vector<std::string> paths;
+  for (const std::string& directory : *directories) {
+    for (const char* const name : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
+      if (::access((directory + name).c_str(), R_OK) == 0) paths.push_back(directory + name);
+    }
+  }
+  return paths;
+}
+
+/// 0 if no file descriptor is free, or a group is gone.
+std::uint64_t lowest_memory_limit(const std::optional<std::vector<std::string>>& paths) {
+  if (!paths) return 0;
+  std::uint64_t bytes = bytes_of_pages(static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)));
+  for (const std::string& path : *paths) {
+    const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    if (file < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOENT)) return 0;
+    if (file < 0) continue;
+    // "max" reads as 0.
+    if (const std::uint64_t limit = counters_in(file)[0]; limit != 0) bytes = std::min(bytes, limit);
+    ::close(file);
+  }
+  return bytes;
+}
+
 }  // namespace
 
 ProcessPosix::ProcessPosix(const std::atomic<std::uint64_t>& dropped_log_lines)
@@ -145,8 +180,11 @@ ProcessPosix::~ProcessPosix() {
 void ProcessPosix::sample_until_stopped() {
   ::pthread_setname_np(::pthread_self(), "sampler");
   std::unique_lock lock(mutex_);
+  std::optional<std::vector<std::string>> limit_files;
+  std::uint64_t samples = 0;
   for (std::uint64_t intervals = 0; !stop_.wait_for(lock, sample_interval, [this] { return is_stopping_; });) {
-    memory_limit_bytes_ = usable_memory_bytes();
+    if (samples++ % intervals_a_search == 0 || memory_limit_bytes_ == 0) limit_files = memory_limit_files("");
+    memory_limit_bytes_ = lowest_memory_limit(limit_files);
     if (++intervals * descriptors_an_interval < descriptors_) continue;
     intervals = 0;
     descriptors_ = open_descriptors();
@@ -178,19 +216,7 @@ void ProcessPosix::trim() const {
   if (mallctl != nullptr) static_cast<void>(mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0));
 }
 
-std::uint64_t usable_memory_bytes(const std::string& root) {
-  auto bytes = static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
-  const auto directories = cgroup_directories(root, "memory");
-  if (!directories) return 0;
-  for (const std::string& directory : *directories) {
-    for (const char* const name : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
-      std::ifstream file(directory + name);
-      if (lacks_descriptor(file)) return 0;
-      if (std::uint64_t limit = 0; file >> limit) bytes = std::min(bytes, limit);
-    }
-  }
-  return bytes;
-}
+std::uint64_t usable_memory_bytes(const std::string& root) { return lowest_memory_limit(memory_limit_files(root)); }
 
 std::size_t usable_cores(const std::string& root) {
   cpu_set_t set;
