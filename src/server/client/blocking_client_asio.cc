@@ -1,5 +1,6 @@
 #include "server/client/blocking_client_asio.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace metastore::server {
@@ -32,14 +33,28 @@ Status<CallFailure> BlockingClient::connect(port::Network& network, Duration tim
 }
 
 Result<Bytes, CallFailure> BlockingClient::call(std::string_view path, BytesView request, Duration timeout) {
-  if (!http2_.usable()) return closed_by_server();
-  http2_.call(path, Bytes::copy_of(request), timeout, metadata_);
-  for (const Instant deadline = loop_.now() + timeout; results_.empty();) {
-    if (!wait(deadline)) return failure();
-  }
-  const api::CallResult result = std::exchange(results_, {}).front();
+  const auto results = call_all(path, {Bytes::copy_of(request)}, timeout);
+  if (!results) return results.error();
+  const api::CallResult& result = results.value().front();
   if (result.code != StatusCode::ok) return CallFailure{result.code, result.text};
   return result.message;
+}
+
+Result<std::vector<api::CallResult>, CallFailure> BlockingClient::call_all(std::string_view path,
+                                                                           const std::vector<Bytes>& requests,
+                                                                           Duration timeout) {
+  for (const Bytes& request : requests) {
+    if (!http2_.usable()) return closed_by_server();
+    http2_.call(path, request, timeout, metadata_);
+    // Otherwise the streams would take turns, and a small request would overtake a large one.
+    http2_.write_to(unsent_, usual_message_bytes_max, results_);
+  }
+  for (const Instant deadline = loop_.now() + timeout; results_.size() < requests.size();) {
+    if (!wait(deadline)) return failure();
+  }
+  // Each call has its own stream, so this is a total order.
+  std::ranges::sort(results_, {}, &api::CallResult::stream);
+  return std::exchange(results_, {});
 }
 
 Status<CallFailure> BlockingClient::await_responses(std::string_view path, BytesView request, std::size_t count,
@@ -88,10 +103,9 @@ Status<CallFailure> BlockingClient::read_stream(const StreamWish& wish, const st
 bool BlockingClient::wait(Instant deadline) {
   if (failure_ || loop_.now() >= deadline) return false;
   if (connection_ != nullptr && !is_writing_) {
-    std::string out;
-    http2_.write_to(out, usual_message_bytes_max, results_);
-    is_writing_ = !out.empty();
-    if (is_writing_) connection_->write(std::move(out));
+    http2_.write_to(unsent_, usual_message_bytes_max, results_);
+    is_writing_ = !unsent_.empty();
+    if (is_writing_) connection_->write(std::exchange(unsent_, {}));
   }
   loop_.run_at(*this, deadline);
   loop_.run();

@@ -49,6 +49,10 @@ class BlockingClient final : private port::Connector, private port::ConnectionUs
   /// Later calls carry it.
   void set_token(const std::string& token) { metadata_ = {{"token", token}}; }
   Result<Bytes, CallFailure> call(std::string_view path, BytesView request, Duration timeout);
+  /// Sends the requests without waiting for each other, and returns their results in the same order. It fails if the
+  /// connection does, or after `timeout`.
+  Result<std::vector<api::CallResult>, CallFailure> call_all(std::string_view path, const std::vector<Bytes>& requests,
+                                                             Duration timeout);
   /// Opens a stream and cancels it after `count` responses, or after `time`.
   Status<CallFailure> await_responses(std::string_view path, BytesView request, std::size_t count, Duration time);
   /// Opens a stream and passes its responses to `take` until that returns false.
@@ -71,6 +75,7 @@ class BlockingClient final : private port::Connector, private port::ConnectionUs
   api::Http2Client http2_;
   api::Metadata metadata_;
   std::unique_ptr<port::Connection> connection_;
+  std::string unsent_;
   bool is_writing_ = false;
   std::vector<api::CallResult> results_;
   std::optional<CallFailure> failure_;

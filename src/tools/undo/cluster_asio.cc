@@ -46,12 +46,23 @@ Event event_of(const mvccpb::Event& event) {
           mark_of(kv.value()), kv.lease() != 0};
 }
 
-void add_write(const Write& write, etcdserverpb::TxnRequest& txn) {
-  const Difference& one = write.difference;
+void add_compare(const Difference& one, etcdserverpb::Compare::CompareResult result, etcdserverpb::TxnRequest& txn) {
   etcdserverpb::Compare& compare = *txn.add_compare();
   compare.set_key(one.key);
   compare.set_target(etcdserverpb::Compare::MOD);
+  compare.set_result(result);
   compare.set_mod_revision(one.expected.value());
+}
+
+bool has_succeeded(const api::CallResult& txn) {
+  etcdserverpb::TxnResponse response;
+  return txn.code == StatusCode::ok &&
+         response.ParseFromArray(txn.message.data(), static_cast<int>(txn.message.size())) && response.succeeded();
+}
+
+void add_write(const Write& write, etcdserverpb::TxnRequest& txn) {
+  const Difference& one = write.difference;
+  add_compare(one, etcdserverpb::Compare::EQUAL, txn);
   if (one.change == Change::created) {
     txn.add_success()->mutable_request_delete_range()->set_key(one.key);
     return;
@@ -223,6 +234,29 @@ Answer<std::optional<std::string>> Cluster::write(std::span<const Write> writes)
   if (is(status.error(), ErrorCode::too_many_ops)) return Refusal("the cluster's --max-txn-ops permits no write");
   if (is(status.error(), ErrorCode::lease_not_found)) return Refusal("its lease has ended meanwhile");
   return sentence(status.error());
+}
+
+Answer<std::size_t> Cluster::write_each(std::span<const Write> writes) {
+  std::vector<Bytes> requests;
+  for (std::size_t i = 0; i < writes.size(); ++i) {
+    etcdserverpb::TxnRequest request;
+    add_write(writes[i], request);
+    // A server may reorder calls, or lose one with its leader. Then the later ones must fail, to keep the order.
+    if (i > 0) add_compare(writes[i - 1].difference, etcdserverpb::Compare::NOT_EQUAL, request);
+    requests.push_back(Bytes::copy_of(request.SerializeAsString()));
+  }
+  std::size_t written = 0;
+  bool was_sent = false;
+  const auto status = retry([&]() -> Status<server::CallFailure> {
+    // After a failure, this only connects again. The window may be too large for a slow link.
+    if (std::exchange(was_sent, true)) return Done{};
+    const auto results = connection().call_all("/etcdserverpb.KV/Txn", requests, settings().command_timeout);
+    if (!results) return results.error();
+    while (written < writes.size() && has_succeeded(results.value()[written])) ++written;
+    return Done{};
+  });
+  if (!status) return sentence(status.error());
+  return written;
 }
 
 }  // namespace metastore::tools::undo

@@ -334,6 +334,13 @@ class Undo {
         if (!write) return write.error();
         writes.push_back(std::move(write).value());
       }
+      if (writer.is_window()) {
+        const Answer<std::size_t> written = cluster_.write_each(writes);
+        if (!written) return written.error();
+        progress.advance(written.value());
+        written.value() == writes.size() ? writer.on_written() : writer.on_interrupted(written.value());
+        continue;
+      }
       auto refusal = cluster_.write(writes);
       if (!refusal) return refusal.error();
       if (refusal.value() && writes.size() == 1) {

@@ -171,6 +171,20 @@ TEST_CASE("a refused key holds up no other, and the order stays") {
   CHECK(describe(writer.unwritten(), 1) == "Not written: 4 keys\n  1000  (no)\n  and 3 more; --rows=0 lists all\n");
 }
 
+TEST_CASE("a window is bounded in calls and bytes, and begins again with one key after a failure") {
+  const UndoPlan large = deleted_keys(5, 400'000);
+  CHECK(PlanWriter(large, 1).next().size() == 2);
+  const UndoPlan plan = deleted_keys(300, 1);
+  PlanWriter writer(plan, 1);
+  CHECK(writer.next().size() == window_calls_max);
+  writer.on_interrupted(7);
+  CHECK(writer.written() == 7);
+  CHECK(writer.next().front()->key == "1007");
+  CHECK(!writer.is_window());
+  writer.on_written();
+  CHECK(writer.is_window());
+}
+
 TEST_CASE("the preview names the keys of each verdict") {
   CHECK(describe(mixed_plan({.reverts_changed = true}), until, 1) == R"(
 To bring back: 2 keys

@@ -10,7 +10,8 @@ constexpr std::size_t framing_bytes = 64;
 
 }  // namespace
 
-PlanWriter::PlanWriter(const UndoPlan& plan, std::size_t txn_ops_max) : txn_ops_max_(txn_ops_max) {
+PlanWriter::PlanWriter(const UndoPlan& plan, std::size_t txn_ops_max)
+    : has_windows_(txn_ops_max == 1), size_max_(has_windows_ ? window_calls_max : txn_ops_max) {
   for (const Difference& one : plan.differences) {
     if (one.verdict == Verdict::write) writes_.push_back(&one);
   }
@@ -28,9 +29,14 @@ void PlanWriter::on_refused(const std::string& reason) {
   advance();
 }
 
+void PlanWriter::on_interrupted(std::size_t written) {
+  done_ += written;
+  size_ = 1;
+}
+
 void PlanWriter::advance() {
   // The size grows slowly after a refusal, because the next keys are likely to be refused too.
-  const std::size_t ops_max = done_ + size_ == 0 ? txn_ops_max_ : std::min(txn_ops_max_, 2 * size_);
+  const std::size_t ops_max = done_ + size_ == 0 ? size_max_ : std::min(size_max_, 2 * size_);
   done_ += size_;
   size_ = 0;
   for (std::size_t bytes = 0; done_ + size_ < writes_.size() && size_ < ops_max; ++size_) {

@@ -1,6 +1,6 @@
 // Divides the writes of a plan into transactions, and decides what follows from the result of each. A transaction that
 // fails for one key, or for its size, is halved until that key stands alone. So it never holds up other keys, and the
-// order of the plan is kept.
+// order of the plan is kept. If each key gets its own transaction, a window of transactions is sent at once instead.
 #ifndef METASTORE_TOOLS_UNDO_WRITER_H_
 #define METASTORE_TOOLS_UNDO_WRITER_H_
 
@@ -14,7 +14,8 @@
 
 namespace metastore::tools::undo {
 
-/// Keys and values of one transaction. It leaves room below the default of --max-request-bytes, 1.5 MiB.
+inline constexpr std::size_t window_calls_max = 256;
+/// Keys and values of a transaction or window. It leaves room below the default of --max-request-bytes, 1.5 MiB.
 inline constexpr std::size_t txn_bytes_max = 1 << 20;
 
 struct Unwritten {
@@ -27,11 +28,14 @@ class PlanWriter {
   /// `plan` must outlive this.
   PlanWriter(const UndoPlan& plan, std::size_t txn_ops_max);
 
-  /// The writes of the next transaction. Empty at the end.
+  /// The writes of the next transaction or window. Empty at the end.
   std::span<const Difference* const> next() const { return std::span(writes_).subspan(done_, size_); }
-  /// One of these two follows each next().
+  bool is_window() const { return has_windows_ && size_ > 1; }
+  /// One of these three follows each next().
   void on_written();
   void on_refused(const std::string& reason);
+  /// Only the first writes of a window are known to have succeeded. The next one goes alone, which tells why.
+  void on_interrupted(std::size_t written);
 
   std::size_t written() const { return done_ - unwritten_.size(); }
   const std::vector<Unwritten>& unwritten() const { return unwritten_; }
@@ -39,7 +43,8 @@ class PlanWriter {
  private:
   void advance();
 
-  std::size_t txn_ops_max_;
+  bool has_windows_;
+  std::size_t size_max_;
   std::vector<const Difference*> writes_;
   std::size_t done_ = 0;
   std::size_t size_ = 0;

@@ -11,7 +11,8 @@ import unittest
 
 from tests.integration.authority import Authority
 from tests.integration.http_client import HttpClient, b64
-from tests.integration.servers import HOST, Server, etcdctl, free_ports, version_of
+from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports, version_of
+from tests.integration.switchboard import Switchboard
 from tests.leftovers import temporary_directory
 from tests.options import ETCD, METASTORE
 from tests.waiting import wait_until
@@ -354,6 +355,24 @@ class Undo(unittest.TestCase):
         self.assertEqual(process.returncode, 1)
         self.assertIn(f"Wrote 127 of 128 keys.\nNot written: 1 key\n  {keys[70]}  (it has changed meanwhile)", out)
         self.assertEqual(self.state(), {key.encode(): b"newer" if key == keys[70] else b"earlier" for key in keys})
+
+    def test_keys_keep_their_order_and_own_revisions_when_the_leader_dies_under_a_window(self):
+        cluster = self.enterContext(Cluster(METASTORE, arguments=["--trace-size=0", "--unsafe-no-fsync"]))
+        leader = cluster.leader()
+        self.server = next(member for member in cluster.members if member is not leader)
+        self.http = HttpClient(self, self.server.endpoint)
+        keys = [f"app/{number:03}" + "-" * 200 for number in range(600)]
+        for first in range(0, 600, 20):
+            self.put(keys[first], "large" * 20_000)
+            revision = self.http.put_all(keys[first + 1:first + 20])
+        self.ctl("del", "--prefix", "app/")
+        link = self.enterContext(Switchboard([], 0.05))
+        endpoints = f"{HOST}:{link.before(leader.client_port)},{self.server.endpoint}"
+        with self.launch("--prefix=app/", f"--revision={revision}", "--apply", ETCDCTL_ENDPOINTS=endpoints) as undo:
+            wait_until(lambda: self.http.call("kv/range", key=b64(keys[1])).get("kvs"))
+            leader.kill()
+            self.assertIn("Wrote 600 of 600 keys.", undo.communicate(timeout=120)[0])
+        self.assertEqual([int(one["mod_revision"]) - revision for one in self.records()], list(range(2, 602)))
 
     def test_an_undo_with_tls_and_users_goes_on_after_an_interruption(self):
         ca = Authority(self.enterContext(temporary_directory(prefix="metastore-undo-")))
