@@ -29,8 +29,9 @@ Audience::Audience(const mvcc::Store& store, std::span<const mvcc::Record> slice
       if (lagging->state != WatcherState::lagging || lagging->next < begin || lagging->next > last) continue;
       const auto is_wanted = [&](std::uint32_t place) { return changes_[place].is_for(*lagging); };
       if (std::none_of(records.rbegin(), records.rend(), is_wanted)) continue;
-      Stream& stream = *watchers.stream(lagging->stream);
-      watchers.is_free(stream) ? groups_[i].watchers.push_back(lagging) : watchers.become_blocked(stream, *lagging);
+      Stream* const stream = watchers.stream(lagging->stream);
+      if (stream == nullptr) continue;
+      watchers.is_free(*stream) ? groups_[i].watchers.push_back(lagging) : watchers.become_blocked(*stream, *lagging);
     }
   }
 }

@@ -33,15 +33,20 @@ Hub::Hub(const Limits& limits, ProgressOptions progress, std::uint64_t seed, mvc
 void Hub::close(RequestId id) {
   Stream* const stream = watchers_.stream(id);
   if (stream == nullptr) return;
-  if (!touched_.empty()) {
-    for (const auto& [watch_id, watcher] : stream->watchers) {
-      if (watcher->batch != Batch::empty) touched_.erase(watcher.get());
-    }
-  }
   progress_.erase({stream->progress_at, id});
   eager_.close(*stream);
   outboxes_.close(id);
   watchers_.close(*stream);
+  free_orphans();
+}
+
+void Hub::free_orphans() {
+  for (; freed_ < limits_.watchers_freed_a_step || is_before_0_8_; ++freed_) {
+    Watcher* const orphan = watchers_.orphan();
+    if (orphan == nullptr) return;
+    if (orphan->batch != Batch::empty) touched_.erase(orphan);
+    watchers_.erase(*orphan);
+  }
 }
 
 void Hub::drained(RequestId id, std::uint64_t bytes) {
@@ -77,7 +82,7 @@ void Hub::request(RequestId id, const Request& request, const mvcc::Store& store
         const auto watcher = stream.watchers.find(asked.watch_id);
         if (watcher == stream.watchers.end()) return;
         ASSERT(watcher->second->batch == Batch::empty);
-        watchers_.erase(stream, *watcher->second);
+        watchers_.erase(*watcher->second);
         send(stream, header, store.current_revision(), {.watch_id = asked.watch_id, .canceled = true}, {}, out);
       },
       [&](const ProgressRequest&) {
@@ -262,16 +267,19 @@ void Hub::offer(const mvcc::Store& store, mvcc::Record record) {
 void Hub::flush(const mvcc::Store& store, const kv::Header& header, Instant now, std::vector<Response>& out) {
   const Revision current = store.current_revision();
   ASSERT(live_revision_ == (is_behind() ? current.previous() : current));
+  free_orphans();
+  freed_ = 0;
   if (!touched_.empty()) send_batches(header, current, out);
   events_sent_ += surveys_.run(store, header);
   if (!is_behind()) live_revision_ = current;
   for (Watcher* watcher : watchers_.take_compacted()) {
-    Stream& stream = *watchers_.stream(watcher->stream);
+    Stream* const stream = watchers_.stream(watcher->stream);
     const std::int64_t id = watcher->id;
     watcher->is_compacted = false;
-    watchers_.erase(stream, *watcher);
+    watchers_.erase(*watcher);
+    if (stream == nullptr) continue;
     // For a compacted start, etcd sends only the compact revision, and a header with revision 0.
-    send(stream, header, Revision(0), {.watch_id = id, .canceled = true, .compact_revision = store.compact_revision()},
+    send(*stream, header, Revision(0), {.watch_id = id, .canceled = true, .compact_revision = store.compact_revision()},
          {}, out);
   }
   for (const mvcc::Holder pass : passes) catch_up(pass, store, header, out);
@@ -281,19 +289,22 @@ void Hub::flush(const mvcc::Store& store, const kv::Header& header, Instant now,
 }
 
 bool Hub::has_more() const {
-  return surveys_.has_live() || surveys_.lagging_count() > 0 ||
+  return surveys_.has_live() || surveys_.lagging_count() > 0 || watchers_.orphan() != nullptr ||
          std::ranges::any_of(passes, [this](mvcc::Holder pass) { return begin_of(pass).has_value(); });
 }
 
 void Hub::send_batches(const kv::Header& header, Revision current, std::vector<Response>& out) {
   if (out.empty()) out.reserve(touched_.size());
   for (Watcher* watcher : touched_) {
-    Stream& stream = *watchers_.stream(watcher->stream);
-    if (stream.takes_bundles) {
-      if (stream.touched.empty()) bundled_.push_back(&stream);
-      stream.touched.push_back(watcher);
+    Stream* const stream = watchers_.stream(watcher->stream);
+    if (stream == nullptr) {
+      watcher->batch = Batch::empty;
+      watcher->next = mvcc::unpinned;  // It wants no later event.
+    } else if (stream->takes_bundles) {
+      if (stream->touched.empty()) bundled_.push_back(stream);
+      stream->touched.push_back(watcher);
     } else {
-      send_merged(stream, *watcher, header, current, out);
+      send_merged(*stream, *watcher, header, current, out);
     }
   }
   for (Stream* stream : bundled_) {

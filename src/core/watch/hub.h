@@ -146,6 +146,7 @@ class Hub {
 
   void create(Stream& stream, const CreateRequest& request, const mvcc::Store& store, const kv::Header& header,
               Instant now, std::vector<Response>& out);
+  void free_orphans();
   /// Fills `slice_` with whole revisions from `begin` on, and returns the last of them. It ends before a large one.
   Revision cut_slice(const mvcc::Store& store, Revision begin);
   void offer(const mvcc::Store& store, mvcc::Record record);
@@ -204,10 +205,11 @@ class Hub {
   Revision rotation_;  ///< The rotating pass serves the first position from here on.
   std::uint64_t events_sent_ = 0;
   std::uint64_t refusals_ = 0;
+  std::uint64_t freed_ = 0;     ///< Orphans, since the last flush.
   bool awaits_values_ = false;  ///< For live watchers.
   // Of no use between turns: batches_, bundler_, bundled_, touched_, slice_.
   METASTORE_FIELDS(jitter_, watchers_, outboxes_, surveys_, progress_asked_, progress_, live_revision_, events_sent_,
-                   refusals_, awaits_values_, eager_, rotation_);
+                   refusals_, awaits_values_, eager_, rotation_, freed_);
 };
 
 }  // namespace metastore::watch

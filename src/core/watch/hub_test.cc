@@ -446,5 +446,29 @@ TEST_CASE("lagging watchers at many positions get their first events in turn, al
   }
 }
 
+TEST_CASE("the watchers of a closed stream are freed over several steps, and get nothing meanwhile") {
+  for (const std::string letters : {"a", "abcdefgh"}) {
+    Driver driver({.watchers_freed_a_step = 2, .watch_catch_up_records = 2});
+    for (int i = 0; i < 3; ++i) driver.change(letters);
+    driver.hub.open(first_stream);
+    for (int i = 0; i < 40; ++i) driver.watch({.key = "a", .start_revision = i % 5});
+    driver.hub.open(RequestId(2));
+    driver.watch({.key = "a"}, RequestId(2));
+    driver.out.clear();
+    driver.hub.close(first_stream);
+    CHECK(driver.hub.watchers().size() == 39);
+    CHECK(driver.hub.watchers().lags(100).size() == 1);
+    driver.compact(2);
+    for (int i = 0; i < 2; ++i) {
+      driver.change(letters);
+      do {
+        REQUIRE(driver.step());
+      } while (driver.hub.is_busy());
+    }
+    CHECK(described(driver.flush()) == "0: put a@5 header@5\n0: put a@6 header@6\n");
+    CHECK(driver.hub.watchers().size() == 1);
+  }
+}
+
 }  // namespace
 }  // namespace metastore::watch

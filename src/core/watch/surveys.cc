@@ -73,8 +73,8 @@ std::vector<Watcher*> Surveys::release(const Survey& survey, WatcherState state)
     Watcher* const found = watchers_.find(survey.events[i].stream(), survey.events[i].watch_id());
     // A later watcher may have the same id.
     if (found == nullptr || found->state != state || found->surveyed_as != i + 1) continue;
-    watchers[i] = found;
-    watchers[i]->surveyed_as = 0;
+    found->surveyed_as = 0;
+    if (watchers_.stream(found->stream) != nullptr) watchers[i] = found;
   }
   return watchers;
 }

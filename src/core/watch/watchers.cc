@@ -9,9 +9,15 @@ void Watchers::open(RequestId id, std::uint64_t connection, bool takes_bundles) 
 }
 
 void Watchers::close(Stream& stream) {
-  for (const auto& [id, watcher] : stream.watchers) unlink(stream, *watcher);
+  const RequestId id = stream.id;
   scheduler_.withdraw(stream.cursor);
-  streams_.erase(RequestId(stream.id));
+  if (!stream.watchers.empty()) ASSERT(closed_.try_emplace(id, std::move(stream)).second);
+  streams_.erase(id);
+}
+
+Watcher* Watchers::orphan() const {
+  // The newest one is at the end of its lists, where it leaves no hole.
+  return closed_.empty() ? nullptr : closed_.rbegin()->second.watchers.rbegin()->second.get();
 }
 
 Stream* Watchers::stream(RequestId id) {
@@ -57,23 +63,23 @@ void Watchers::on_compacted(Revision revision) {
   }
 }
 
-void Watchers::erase(Stream& stream, Watcher& watcher) {
-  unlink(stream, watcher);
-  stream.watchers.erase(watcher.id);
-}
-
-void Watchers::unlink(Stream& stream, Watcher& watcher) {
+void Watchers::erase(Watcher& watcher) {
+  const auto closed = closed_.find(watcher.stream);
+  Stream& stream = closed != closed_.end() ? closed->second : *this->stream(watcher.stream);
   if (watcher.state == WatcherState::lagging) lagging_.erase({watcher.next, watcher.sequence});
   if (watcher.state == WatcherState::blocked) stream.blocked.erase(&watcher);
   if (watcher.is_compacted) compacted_.erase(&watcher);
   index_.erase(watcher.range(), watcher);
   --watcher_count_;
   watchers_bytes_ -= watcher.held_bytes();
+  stream.watchers.erase(stream.watchers.find(watcher.id));
+  if (closed != closed_.end() && stream.watchers.empty()) closed_.erase(closed);
 }
 
 Watcher* Watchers::find(RequestId stream, std::int64_t id) const {
-  const auto found = streams_.find(stream);
-  if (found == streams_.end()) return nullptr;
+  const auto& streams = closed_.contains(stream) ? closed_ : streams_;
+  const auto found = streams.find(stream);
+  if (found == streams.end()) return nullptr;
   const auto watcher = found->second.watchers.find(id);
   return watcher == found->second.watchers.end() ? nullptr : watcher->second.get();
 }
@@ -100,7 +106,7 @@ void Watchers::cancel_if_compacted(Watcher& watcher) {
 
 void Watchers::rebuild() {
   std::vector<Watcher*> all;
-  for (auto& [id, stream] : streams_) {
+  const auto rebuild_stream = [&](Stream& stream) {
     std::vector<Watcher*> blocked;
     for (const auto& [watch_id, watcher] : stream.watchers) {
       all.push_back(watcher.get());
@@ -110,7 +116,9 @@ void Watchers::rebuild() {
     // These numbers are unique, so this is a total order.
     std::ranges::sort(blocked, {}, &Watcher::blocked_as);
     for (Watcher* watcher : blocked) stream.blocked.push_back(watcher);
-  }
+  };
+  for (auto& [id, stream] : streams_) rebuild_stream(stream);
+  for (auto& [id, stream] : closed_) rebuild_stream(stream);
   // The index keeps watchers of one range in the order of their creation, which is a total order.
   std::ranges::sort(all, {}, &Watcher::sequence);
   for (Watcher* watcher : all) index_.insert(watcher->range(), *watcher);
@@ -127,7 +135,7 @@ void Watchers::check_invariants() const {
   std::size_t count = 0;
   std::size_t lagging = 0;
   std::uint64_t bytes = 0;
-  for (const auto& [id, stream] : streams_) {
+  const auto check = [&](const Stream& stream) {
     std::size_t blocked = 0;
     for (const auto& [watch_id, watcher] : stream.watchers) {
       ++count;
@@ -139,7 +147,11 @@ void Watchers::check_invariants() const {
       ASSERT(lagging_.contains({watcher->next, watcher->sequence}));
     }
     ASSERT(blocked == stream.blocked.size());
-    ASSERT(blocked == 0 || stream.has_outbox || stream.cursor.undrained_bytes > 0 ||
+  };
+  for (const auto& [id, stream] : closed_) check(stream);
+  for (const auto& [id, stream] : streams_) {
+    check(stream);
+    ASSERT(stream.blocked.empty() || stream.has_outbox || stream.cursor.undrained_bytes > 0 ||
            scheduler_.is_queued(stream.cursor));
   }
   ASSERT(count == watcher_count_);
@@ -150,6 +162,7 @@ void Watchers::check_invariants() const {
 absl::btree_map<RequestId, StreamLag> Watchers::lags(std::size_t limit) const {
   absl::btree_map<RequestId, StreamLag> lags;
   const auto note = [&](const Watcher* watcher) {
+    if (closed_.contains(watcher->stream)) return;
     StreamLag& lag = lags[watcher->stream];
     ++lag.slow_watchers;
     if (lag.last == nullptr || watcher->next < lag.last->next) lag.last = watcher;

@@ -5,6 +5,9 @@
 //   lagging  It reads the store's history from `next` on, in slices that all lagging watchers share.
 //   blocked  Its stream has no credit, or sends a large revision. It becomes lagging when that has changed.
 //   surveyed It lags at a large revision, of which a survey is under way. It becomes lagging after that.
+//
+// The watchers of a closed stream are erased over several steps (law 9). Until then they keep their states and stay in
+// the index, so whoever finds a watcher there must check that its stream is open.
 #ifndef METASTORE_CORE_WATCH_WATCHERS_H_
 #define METASTORE_CORE_WATCH_WATCHERS_H_
 
@@ -44,6 +47,8 @@ class Watchers {
 
   void open(RequestId id, std::uint64_t connection, bool takes_bundles);
   void close(Stream& stream);
+  /// A watcher of a closed stream, or null.
+  Watcher* orphan() const;
   /// Null if it is not open.
   Stream* stream(RequestId id);
   const absl::btree_map<RequestId, Stream>& streams() const { return streams_; }
@@ -54,8 +59,8 @@ class Watchers {
   void resume(Stream& stream);
 
   Watcher& add(Stream& stream, std::unique_ptr<Watcher> watcher);
-  void erase(Stream& stream, Watcher& watcher);
-  /// Null if there is no such watcher.
+  void erase(Watcher& watcher);
+  /// Null if there is no such watcher. Its stream may be closed.
   Watcher* find(RequestId stream, std::int64_t id) const;
   const RangeIndex& index() const { return index_; }
   /// By (next, sequence).
@@ -81,11 +86,9 @@ class Watchers {
   void check_invariants() const;
 
  private:
-  /// Removes the watcher from everything but its stream's map.
-  void unlink(Stream& stream, Watcher& watcher);
-
   Scheduler& scheduler_;
   absl::btree_map<RequestId, Stream> streams_;
+  absl::btree_map<RequestId, Stream> closed_;  ///< Each has watchers.
   RangeIndex index_;
   absl::btree_map<std::pair<Revision, std::uint64_t>, Watcher*> lagging_;
   WatcherList<&Places::compacted> compacted_;  ///< Their cancellation is not sent yet.
@@ -94,7 +97,7 @@ class Watchers {
   std::size_t watcher_count_ = 0;
   std::uint64_t watchers_bytes_ = 0;
   // Rebuilt: index_, lagging_. Empty between turns: compacted_.
-  METASTORE_FIELDS(streams_, compact_revision_, last_sequence_, watcher_count_, watchers_bytes_);
+  METASTORE_FIELDS(streams_, compact_revision_, last_sequence_, watcher_count_, watchers_bytes_, closed_);
 };
 
 }  // namespace metastore::watch

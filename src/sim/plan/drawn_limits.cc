@@ -44,6 +44,7 @@ constexpr DrawnLimit drawn_limits[] = {
     METASTORE_DRAWN(watch_catch_up_records, 1, 1'000),
     METASTORE_DRAWN(watch_response_bytes, 1, 100'000),
     METASTORE_DRAWN(watch_responses_a_step, 1, 1'000),
+    METASTORE_DRAWN(watchers_freed_a_step, 1, 4),
     METASTORE_DRAWN(mark_entries, 1, 1'000, Where::each_member),
     METASTORE_DRAWN(mark_bytes, 1, 1'000'000, Where::each_member),
     METASTORE_DRAWN(checkpoint_bytes, 1, 100'000, Where::each_member),

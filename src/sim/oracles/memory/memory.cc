@@ -34,12 +34,12 @@ void MemoryOracles::on_turn(const Effects& effects) {
   for (const Reply& reply : effects.replies) run_.connections.erase(reply.id);
   for (const Reply& reply : effects.replies) run_.open.erase(reply.id);
   for (const StreamEnd& end : effects.stream_ends) run_.open.erase(end.id);
-  check_pools();
+  check_pools(effects);
   note_waits();
   run_.was_fetched = false;
 }
 
-void MemoryOracles::check_pools() {
+void MemoryOracles::check_pools(const Effects& effects) {
   const auto check = [this](std::string_view pool, std::uint64_t held) {
     if (held > 0)
       fail(Oracle::no_leak, "the clients have left, and " + std::string(pool) + " still has " + std::to_string(held));
@@ -56,9 +56,15 @@ void MemoryOracles::check_pools() {
   const Calls& calls = subject_.replica().calls();
   // The member's own proposals wait there too. The oracle calls/one-reply finds a client's request that stays.
   if (!calls.waiting.empty()) return;
+  // Watchers may stay only while each turn frees as many as it may, and asks for the next turn at once.
+  const std::uint64_t watchers = calls.watches.watchers().size();
+  const std::uint64_t before = std::exchange(run_.watchers, watchers);
+  const bool frees_watchers =
+      watchers > 0 && effects.wake_at <= subject_.loop->now() &&
+      (run_.has_served || watchers + subject_.replica().config().limits.watchers_freed_a_step <= before);
   idle_replicas_ += std::exchange(run_.has_served, false);
   check("the use 'calls'", calls.held_bytes());
-  check("the use 'watchers'", subject_.replica().memory().charged(Use::watchers));
+  if (!frees_watchers) check("the use 'watchers'", subject_.replica().memory().charged(Use::watchers));
   check("the use 'reads'", calls.large_answers.held_bytes());
 }
 

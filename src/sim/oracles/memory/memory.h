@@ -29,6 +29,7 @@ class MemoryOracles {
     std::set<RequestId> open;
     bool has_served = false;     ///< Since the replica's pools were checked.
     bool was_connected = false;  ///< Since those of the gateway were.
+    std::uint64_t watchers = 0;  ///< When the replica's pools were checked.
     std::set<std::uint64_t> full;
     std::uint64_t answers_bytes = 0;
     bool was_fetched = false;
@@ -36,7 +37,7 @@ class MemoryOracles {
   };
 
   void check_total();
-  void check_pools();
+  void check_pools(const Effects& effects);
   void check_part(std::uint64_t connection, const Chunk& chunk);
   void note_waits();
   void fail(Oracle oracle, const std::string& what) { subject_.verdict.fail({oracle, subject_.world.now(), what}); }
