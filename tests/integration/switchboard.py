@@ -7,6 +7,8 @@ cut heals."""
 import asyncio
 import contextlib
 import os
+import socket
+import struct
 import threading
 from collections.abc import Callable, Sequence
 from typing import Self
@@ -17,6 +19,19 @@ CHUNK_BYTES = 256 << 10
 WINDOW_BYTES = 4 << 20  # Linux's largest buffer for sending, by default.
 # The names of the members at the ends of a connection. Any other process has the empty name.
 Pair = frozenset[str]
+Address = tuple[str, int]
+
+
+def socket_name(local: Address, remote: Address) -> str:
+    """As in /proc/PID/fd. Reading /proc/net/tcp for it would stall all relays. Source: sock_diag(7)."""
+    netlink_sock_diag, by_family, is_request = 4, 20, 1
+    ends = struct.pack("!HH16s16sIq", local[1], remote[1], socket.inet_aton(local[0]), socket.inet_aton(remote[0]), 0,
+                       -1)
+    body = struct.pack("=BB2xi", socket.AF_INET, socket.IPPROTO_TCP, -1) + ends
+    with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, netlink_sock_diag) as kernel:
+        kernel.send(struct.pack("=IHH8x", 16 + len(body), by_family, is_request) + body)
+        kind, inode = struct.unpack_from("=4xH78xI", kernel.recv(1_024))
+    return f"socket:[{inode}]" if kind == by_family else ""  # Otherwise the socket is gone.
 
 
 class Switchboard:
@@ -50,19 +65,16 @@ class Switchboard:
         self.dropping.clear()
         self.breaking.clear()
 
-    def caller(self, port: int) -> str:
-        """The member whose process owns the socket at this local port."""
-        local = f":{port:04X}"
-        with open("/proc/net/tcp", encoding="ascii") as table:
-            rows = [line.split() for line in table.readlines()[1:]]
-        sockets = {f"socket:[{row[9]}]" for row in rows if row[1].endswith(local)}
+    def caller(self, accepted: asyncio.StreamWriter) -> str:
+        """The member whose process owns the other end of the connection."""
+        wanted = socket_name(accepted.get_extra_info("peername"), accepted.get_extra_info("sockname"))
         for member in filter(lambda one: one.process, self.members):
             folder = f"/proc/{member.process.pid}/fd"
             # The member or one of its descriptors may be gone by now.
             with contextlib.suppress(OSError):
                 for name in os.listdir(folder):
                     with contextlib.suppress(OSError):
-                        if os.readlink(os.path.join(folder, name)) in sockets:
+                        if os.readlink(os.path.join(folder, name)) == wanted:
                             return member.name
         return ""
 
@@ -83,7 +95,7 @@ class Switchboard:
                       called: str) -> None:
         try:
             due = self.loop.time() + self.round_trip
-            caller = self.caller(writer.get_extra_info("peername")[1]) if called and self.members else ""
+            caller = self.caller(writer) if called and self.members else ""
             pair = frozenset((called, caller))
             await asyncio.sleep(due - self.loop.time())
             far_reader, far_writer = await asyncio.open_connection(HOST, target_port, limit=CHUNK_BYTES)
