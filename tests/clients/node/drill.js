@@ -8,13 +8,14 @@ const prefix = "/app/random/";
 const [ttl, ...hosts] = process.argv.slice(2);
 const [rootCertificate, certChain, privateKey] = ["both.pem", "library.pem", "library.key"].map((f) => readFileSync(f));
 const deadline = () => ({ deadline: Date.now() + 5000 });
-const client = new Etcd3({
+const options = {
   hosts,
   credentials: { rootCertificate, certChain, privateKey },
   auth: { username: "app", password: "first", callOptions: deadline },
   defaultCallOptions: (call) => (call.isStream ? {} : deadline()),
   grpcOptions: { "grpc.ssl_target_name_override": "server", "grpc.max_receive_message_length": -1 },
-});
+};
+let client = new Etcd3(options);
 const report = (...words) => console.log(words.join(" ").replaceAll("\n", " "));
 
 async function put(number) {
@@ -28,7 +29,11 @@ async function watch() {
   const watcher = client.watch().prefix(prefix).startRevision(revision + 1).watcher();
   watcher.on("connected", (response) => report("created", response.header.revision));
   watcher.on("put", (pair) => report("event", pair.mod_revision));
-  await once(watcher, "end");
+  await once(watcher, "end").catch((error) => {
+    // The library sends no further watch on a stream that has refused one. That happens on etcd too.
+    if (error.message.includes("invalid auth token")) client = new Etcd3(options);
+    throw error;
+  });
 }
 
 async function lease() {
