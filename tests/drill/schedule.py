@@ -91,10 +91,12 @@ def stall_links(site: RandomSite, step: Step) -> None:
 
 
 def break_links(site: RandomSite, step: Step) -> None:
-    """The links are down at first, and then unreliable."""
-    for size in (0, step.number % 3_000_000):
-        site.links.breaking.update(dict.fromkeys(step.libraries, size))
-        time.sleep(step.seconds / 2)
+    """The links are down while a backlog builds up, and then unreliable."""
+    site.links.breaking.update(dict.fromkeys(step.libraries, 0))
+    site.load(step.number, 12, step.number % 200_000)
+    time.sleep(step.seconds / 4)
+    site.links.breaking.update(dict.fromkeys(step.libraries, step.number % 1_500_000))
+    time.sleep(step.seconds * 3 / 4)
     site.links.heal()
 
 
@@ -124,7 +126,7 @@ PEER_LINKS = [
 ]
 CLIENT_LINKS = [Fault("client links stall", stall_links, (1, 10)), Fault("client links break", break_links, (1, 20), 2)]
 LOADS = [
-    Fault("burst", lambda site, step: site.load(step.number, step.number % 1_200, 2_000), (2, 2), is_outage=False),
+    Fault("burst", lambda site, step: site.load(step.number, step.number % 400, 2_000), (4, 4), is_outage=False),
     Fault("large values", lambda site, step: site.load(step.number, 12, step.number % 600_000), (1, 1), 4, False),
     Fault("compaction", compact, (1, 1), is_outage=False),
 ]
