@@ -73,7 +73,7 @@ class Run:
             step.fault.run(self.site, step)
             whose = "" if step.libraries == LIBRARIES else ": " + ", ".join(step.libraries)
             print(f"  {began:5.1f} to {self.now():5.1f} s  {step.fault.name}{whose}", flush=True)
-            for library in step.libraries if step.fault.is_outage else []:
+            for library in self.schedule.cut_off_by(step):
                 self.outages[library].append((began, self.now()))
 
     def play(self) -> None:

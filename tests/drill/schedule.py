@@ -151,3 +151,10 @@ class Schedule:
                 steps.append(Step(fault, before, min(draw.uniform(*fault.seconds), left), draw.getrandbits(30),
                                   libraries))
             self.tracks.append(steps)
+
+    def cut_off_by(self, step: Step) -> list[str]:
+        """The libraries that the step may cost a lease."""
+        # python-etcd3 opens a stream for each renewal. It cannot while its only member sends the clients away.
+        if step.fault.run is hang_follower and self.routes["python"] == "one endpoint":
+            return ["python"]
+        return step.libraries if step.fault.is_outage else []

@@ -13,6 +13,9 @@ const options = {
   credentials: { rootCertificate, certChain, privateKey },
   auth: { username: "app", password: "first", callOptions: deadline },
   defaultCallOptions: (call) => (call.isStream ? {} : deadline()),
+  // No circuit breaker. If its trial call meets an invalid token, the retry waits for that trial, and all calls hang for
+  // ever. That happens on etcd too.
+  faultHandling: { host: () => ({ execute: async (call) => call() }) },
   grpcOptions: { "grpc.ssl_target_name_override": "server", "grpc.max_receive_message_length": -1 },
 };
 let client = new Etcd3(options);
