@@ -168,6 +168,8 @@ void Replica::end_turn(Instant now, Effects& effects) {
   // Only a new start can load the former store again.
   effects.lacks_store = !state_.has_store && (!parts_.snapshots.is_receiving() || state_.is_leader() ||
                                               parts_.snapshots.received_bytes() > state_.memory.usable());
+  // They are not saved, so none may wait for the next turn.
+  effects.resignations = std::exchange(state_.raft_output.resignations, {});
   effects.wake_at = wake_at(now);
   if (trail_) last_trail_ = std::exchange(*trail_, {});
 }
@@ -253,7 +255,6 @@ void Replica::take_raft_output(Effects& effects) {
   move_to(effects.log_reads, output.log_reads);
   move_to(effects.messages, state_.messages());
   move_to(effects.log_lines, output.log_lines);
-  move_to(effects.resignations, output.resignations);
   for (const raft::ReadReady& ready : output.reads_ready) calls_.reads.confirm(ready.context, ready.index);
   if (!output.reads_ready.empty()) parts_.health.on_read_confirmed();
   output.reads_ready.clear();
