@@ -319,7 +319,9 @@ class LeaseCheck {
       earliest = std::max(earliest, promise.until(terms_) - terms_.drift(operation.returned - promise.asked));
       renewal_asked = std::max(renewal_asked, promise.asked);
     }
-    if (reply.remaining_seconds < floor_seconds(earliest - operation.returned)) {
+    // Without a promise, the lease may have expired when the run began. The member counts that time by its own clock.
+    const Duration drift = earliest == Instant() ? terms_.drift(operation.returned - earliest) : Duration();
+    if (reply.remaining_seconds < floor_seconds(earliest - operation.returned - drift)) {
       return fail(operation.returned, id, "less time is left than was promised: " + describe(operation));
     }
     // The answer does not matter: the first one may have been lost, and the lease may have ended since.

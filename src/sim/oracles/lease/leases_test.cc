@@ -160,6 +160,15 @@ TEST_CASE("lease/expires-on-time allows for the drift of clocks, but for no more
   const auto story = [&] { return Story(astray); };
   CHECK(story().grant(1, 20, 20).time(18, -1, 0).verdict() == "");
   CHECK(story().grant(1, 20, 20).time(17, -1, 0).verdict().starts_with("lease 7: it had no time to live at 18"));
+  const auto overdue = [&](std::int64_t left) {
+    return story()
+        .failed(1, 2, Grant{lease, 2}, "etcdserver: request timed out")
+        .in_vain(200)
+        .time(100, left, 2)
+        .verdict();
+  };
+  CHECK(overdue(-108) == "");
+  CHECK(overdue(-115) == "lease 7: less time is left than was promised:");
   CHECK(story().grant(1, 20, 20).time(11, 7, 20).verdict() == "");
   CHECK(story().grant(1, 20, 20).time(11, 4, 20).verdict() == "lease 7: less time is left than was promised:");
   CHECK(story().grant(1, 20, 20).time(12, 11, 20).verdict() == "");
