@@ -357,7 +357,7 @@ void Machine::log(const std::vector<LogLine>& lines) {
     if (line.message == "the scrub found that a restart may fail" && !disks_.is_damaged() && disks_.is_working())
       around_.oracles.fail({Oracle::boots_or_refuses, around_.world.now(), explain::line_text(line)});
     if (line.message == recorder::base_copied) {
-      std::string wrong = trace_.check_base(get_as<std::string>(line.fields[0].value), replica().config().incarnation);
+      std::string wrong = trace_.check_base(get_as<std::string>(line.fields[0].value));
       if (!wrong.empty())
         around_.oracles.fail({Oracle::replays_exactly, around_.world.now(), std::move(wrong), "base"});
     }

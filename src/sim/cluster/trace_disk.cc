@@ -11,6 +11,9 @@ void TraceDisk::start(server::LocalMember& member, port::Loop& loop, std::unique
       member.replica(), tuning_.trace_bytes, tuning_.trace_retention,
       recorder::RecorderPorts{loop, files_, files_, *worker_, member.checkpointer(), log});
   ASSERT(recorder_->start().ok());
+  earlier_files_ = 0;
+  for (const auto& [name, bytes] : files_.contents)
+    earlier_files_ = std::max(earlier_files_, recorder::number_in(name, recorder::turns_suffix).value_or(0));
   member.record_with(*recorder_);
 }
 
@@ -28,14 +31,14 @@ void TraceDisk::on_effects(const Effects& effects) {
   files_.room = prng_.below(2'000);
 }
 
-std::string TraceDisk::check_base(const std::string& name, Incarnation run) {
+std::string TraceDisk::check_base(const std::string& name) {
   const recorder::FileRange files = *recorder::files_of_base(name);
   for (const std::uint64_t number : {files.first, files.last}) {
+    if (number <= earlier_files_) continue;
     // The ring may have removed the file, or have failed to write it.
     auto file = recorder::FileReader::open(files_, recorder::numbered_name(number, recorder::turns_suffix));
     if (!file) continue;
     const recorder::TraceHead head = file.value().next_head().value();
-    if (head.incarnation != run) continue;
     const recorder::Block anchor = *file.value().next().value();
     recorder::LogEntries log;
     recorder::AnchorLoader loader(head, anchor, log);

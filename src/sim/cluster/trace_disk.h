@@ -21,12 +21,13 @@ class TraceDisk {
   /// Draws a fault when a copy may be about to begin.
   void on_effects(const Effects& effects);
   /// What is wrong with a base that this run has just copied, or "".
-  std::string check_base(const std::string& name, Incarnation run);
+  std::string check_base(const std::string& name);
 
  private:
   const Tuning& tuning_;
   Prng prng_;
   storage::MemoryFiles files_;
+  std::uint64_t earlier_files_ = 0;  ///< The last one of earlier runs. A rollback repeats their incarnations.
   std::unique_ptr<recorder::Recorder> recorder_;
   std::unique_ptr<WorkerSim> worker_;
 };
