@@ -37,6 +37,14 @@ pre { white-space: pre-wrap; overflow-wrap: anywhere; }
 <canvas id="overview"></canvas>
 <main><div id="scroller"><canvas id="canvas"></canvas><div id="length"></div></div>
 <aside><div id="panels"></div><h4>At this moment</h4><div id="now"></div>
+<details open><summary>Legend</summary>
+Time runs to the right. A member is <b style="color: #1a7f37">green</b> while it leads, blue while it follows, and gray
+while it is down. A line between members is a message.
+Marks show <b>faults</b>, <b style="color: #8250df">disk writes</b>, <b style="color: #0969da">calls</b>,
+<b style="color: #0e7c86">watch events</b>, <b style="color: #9a6700">changes of the network</b> and
+<b style="color: #d1001f">violations</b>. <code>184^16</code> is log entry 184 of term 16.
+The <i>surveyor</i> is a client that reads each revision that no response has reported. A <i>keeper</i> renews leases.
+</details>
 <details open><summary>Elections, faults and violations</summary><div id="landmarks"></div></details>
 <details><summary id="about">The plan</summary><pre id="plan"></pre></details></aside></main>
 )html";
