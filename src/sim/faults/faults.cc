@@ -13,6 +13,7 @@ void Faults::see(Machine& machine, std::size_t index) {
   } else if (machine.take_image_step()) {
     nemeses[index]->on_image_step();
   }
+  interrupted_set_up.see(machine, index + 1);
   copies.see(machine);
   if (machine.take_first_boot()) disk_losses.on_first_boot(index + 1);
   if (machine.take_offer()) sender_loss.on_offer(index + 1);
@@ -34,6 +35,7 @@ void Faults::retire() {
   elect_during_install.retire();
   sender_loss.retire();
   deposed_leader.retire();
+  interrupted_set_up.retire();
   copies.retire();
   interventions.retire();
   disk_losses.retire();
@@ -50,6 +52,7 @@ void Faults::count(Counts& counts) const {
   elect_during_install.count(counts);
   sender_loss.count(counts);
   deposed_leader.count(counts);
+  interrupted_set_up.count(counts);
   copies.count(counts);
   disk_losses.count(counts);
 }

@@ -12,6 +12,7 @@
 #include "sim/faults/disasters.h"
 #include "sim/faults/disk_losses.h"
 #include "sim/faults/elect_during_install.h"
+#include "sim/faults/interrupted_set_up.h"
 #include "sim/faults/interventions.h"
 #include "sim/faults/leader_transfer.h"
 #include "sim/faults/member_moves.h"
@@ -50,6 +51,7 @@ struct Faults {
   ElectDuringInstall elect_during_install{context, cluster_operator, leader_transfer};
   SenderLoss sender_loss{context};
   DeposedLeader deposed_leader{context, partitions};
+  InterruptedSetUp interrupted_set_up{context, partitions};
   DirectoryCopies copies{context};
   Interventions interventions{context};
   DiskLosses disk_losses{context, cluster_operator};

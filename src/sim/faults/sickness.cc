@@ -71,6 +71,8 @@ Sickness::PinnedClient::PinnedClient(ClientTransport& transport, MemberId id)
 
 void Sickness::begin() {
   kind_ = &sicknesses[prng_.below(std::size(sicknesses))];
+  // Only this one leads to a second hand-over.
+  if (Prng(plan_.seed, "flapping").chance(1, 6)) kind_ = &sicknesses[Kind::flapping_link];
   run();
 }
 
@@ -275,6 +277,8 @@ void Sickness::check_actions() {
   if (all.send_aways > kind_->send_aways) fail(Oracle::no_false_alarm, "a member sends its clients away");
   if (kind_->id == Kind::cut_link && has_other_quorum && all.handovers == 0)
     fail(Oracle::avoids_sick_members, "the leader does not hand over");
+  if (kind_->id == Kind::flapping_link && has_other_quorum && all.handovers < 2)
+    fail(Oracle::avoids_sick_members, "the next leader does not hand over");
 }
 
 void Sickness::count(Counts& counts) const {

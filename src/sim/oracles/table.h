@@ -38,6 +38,8 @@ namespace metastore::sim {
   X(finds_damage, "storage/finds-damage", "damage", \
     "A damaged file or snapshot, a state that differs and a second cluster are found in bounded time. The right " \
     "members get the alarm, stop or are replaced.") \
+  X(defragment_frees, "storage/defragment-frees", "defragment", \
+    "After a Defragment, `dbSize` is the size in use, and the engine has no record that was freed before it.") \
   X(salvages_the_rest, "storage/salvages-the-rest", "salvage", \
     "A salvage returns the beginning of a log that once existed, as far as the remaining records prove it, and " \
     "reports the loss.") \

@@ -301,6 +301,25 @@ void draw_root_password(Plan& plan) {
   plan.tuning.has_root_password = true;
   plan.tuning.older_boots = plan.tuning.downgraded_boot = 0;
   plan.rest_weights = {};
+  if (plan.members < 3 || plan.writes_on || Prng(plan.seed, "plan set-up").chance(1, 4)) return;
+  plan.interrupts_set_up = true;
+  // The commands then travel one by one.
+  plan.limits.append_message_bytes_max = plan.limits.append_window_bytes_max = 1;
+}
+
+/// With frequent compactions and slow erases, a base becomes due while the engine still has erases to do.
+void draw_slow_erases(Plan& plan) {
+  Prng prng(plan.seed, "plan slow erases");
+  if (plan.tuning.trace_bytes == 0 || prng.chance(2, 3)) return;
+  plan.mix[static_cast<std::size_t>(Kind::compact)] += 2;
+  plan.checkpoint_interval = std::min(plan.checkpoint_interval, Duration::milliseconds(50));
+  plan.limits.upkeep_slice_bytes = lowest_drawn("upkeep_slice_bytes");
+}
+
+/// Some bugs need a long history, or many faults in a row.
+void draw_length(Plan& plan) {
+  if (!Prng(plan.seed, "plan length").chance(1, 200)) return;
+  for (std::uint64_t* count : {&plan.operations, &plan.work_max, &plan.faults_max, &plan.disasters_max}) *count *= 10;
 }
 
 void draw_backups(Plan& plan) {
@@ -534,6 +553,7 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profi
   draw_moves(plan);
   draw_slow_connects(plan);
   draw_root_password(plan);
+  draw_slow_erases(plan);
   if (prng.chance(1, 3) && !plan.ends_with_sickness) fit_requests(plan, prng);
   if (plan.machines() > 1) fit_timeouts(plan);
   if (Prng(seed, "plan slow disks").chance(profile.slow_disks_percent, 100))
@@ -545,6 +565,7 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profi
   draw_repairs(plan);
   fit_client_window(plan);
   fit_lease_checkpoints(plan);
+  draw_length(plan);
   return plan;
 }
 
@@ -569,7 +590,7 @@ Plan without_faults(Plan plan) {
       plan.relapses = 0;
   plan.backups = plan.sender_losses = plan.depositions = plan.rollbacks = plan.clones = 0;
   plan.forced_clusters = plan.conversions = plan.undialable = plan.moves = plan.disk_losses = 0;
-  plan.writes_on = plan.reads_during_install = plan.adds_only_learners = false;
+  plan.writes_on = plan.reads_during_install = plan.adds_only_learners = plan.interrupts_set_up = false;
   plan.stalling_groups = 0;
   plan.salvages = plan.short_starts = plan.unsynced_kill_percent = plan.damaged_snapshot_percent = 0;
   plan.ends_with_scrub = plan.ends_with_second_cluster = plan.ends_with_corruption = plan.ends_with_sickness = false;

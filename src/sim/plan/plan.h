@@ -135,9 +135,10 @@ struct Plan {
   std::uint64_t backups = 0;                   ///< Snapshot calls, from which clusters are restored.
   std::uint64_t sender_losses = 0;             ///< Leaders that die while a member receives their snapshot.
   std::uint64_t depositions = 0;               ///< Deposed leaders that reach only members without their entries.
-  std::uint64_t rollbacks = 0;                 ///< Members that go back to an older copy of their directory.
-  std::uint64_t clones = 0;                    ///< Second processes on such a copy.
-  std::uint64_t disk_losses = 0;               ///< Disks that are wiped or damaged for good. Needs tuning.rejoins.
+  bool interrupts_set_up = false;
+  std::uint64_t rollbacks = 0;    ///< Members that go back to an older copy of their directory.
+  std::uint64_t clones = 0;       ///< Second processes on such a copy.
+  std::uint64_t disk_losses = 0;  ///< Disks that are wiped or damaged for good. Needs tuning.rejoins.
   std::uint64_t forced_clusters = 0;
   std::uint64_t conversions = 0;
   Duration hold_max = Duration::seconds(1);       ///< How long a lock client holds a lock or a leadership.

@@ -88,6 +88,7 @@ void visit_cluster_and_clients(AnyPlan& plan, Field&& field) {
   field("backups", "Snapshot calls, from which clusters are restored", plan.backups);
   field("sender_losses", "leaders that die while they send a snapshot", plan.sender_losses);
   field("depositions", "deposed leaders that reach only members without their entries", plan.depositions);
+  field("interrupts_set_up", "the leader is cut off while it creates root", plan.interrupts_set_up);
   field("rollbacks", "members that go back to an older copy of their data", plan.rollbacks);
   field("disk_losses", "disks that are wiped or damaged; needs `auto_rejoin`", plan.disk_losses);
   field("clones", "second processes on a copy of a member's data", plan.clones);

@@ -77,6 +77,8 @@ void MemberOracles::on_booted(const MemberSettings& settings, std::uint64_t boot
   limits_.on_booted();
   waiters_.on_booted();
   handover_.on_booted();
+  late_renewals_.on_booted();
+  defragments_.on_booted();
   if (!subject_.plan.is_sequential) subject_.replica().check_invariants();
   raft_.on_booted();
   oracles_.service().on_started(subject_.world.now(), subject_.id);
@@ -96,6 +98,8 @@ void MemberOracles::on_input(const Input& input, BytesView encoded) {
   limits_.on_input(input);
   waiters_.on_input(input);
   handover_.on_input(input);
+  late_renewals_.on_input(input);
+  defragments_.on_input(input);
   promptness_.on_input(input);
   false_alarms_.on_input(input);
   if (leadership_) leadership_->on_input(input, allegiance());
@@ -157,6 +161,8 @@ void MemberOracles::on_turn(const ReplicaStatus& status, const Effects& effects)
   limits_.on_turn(status, effects);
   waiters_.on_turn(effects);
   handover_.on_turn(status, effects);
+  late_renewals_.on_turn(status, effects);
+  defragments_.on_turn(status, effects);
   recipe_steps_.on_turn(effects, now);
   promptness_.on_turn(status, effects);
   check_causes(status, effects);
@@ -411,6 +417,8 @@ void MemberOracles::count(Counts& counts) const {
   limits_.count(counts);
   waiters_.count(counts);
   handover_.count(counts);
+  late_renewals_.count(counts);
+  defragments_.count(counts);
   counts.add("judged: refusals, turns that reached a limit", overloaded_turns_);
   counts.add("mark: turns that ended within an entry", half_applied_);
   counts.add("judged: leaderless, streams refused", leaderless_.refused());

@@ -15,6 +15,7 @@
 #include "sim/oracles/calls/refusals.h"
 #include "sim/oracles/calls/streams.h"
 #include "sim/oracles/calls/whole_responses.h"
+#include "sim/oracles/lease/late_renewals.h"
 #include "sim/oracles/lease/lease_observer.h"
 #include "sim/oracles/liveness/false_alarms.h"
 #include "sim/oracles/liveness/promptness_observer.h"
@@ -26,6 +27,7 @@
 #include "sim/oracles/raft/leadership.h"
 #include "sim/oracles/raft/raft_observer.h"
 #include "sim/oracles/raft/transfers.h"
+#include "sim/oracles/storage/defragments.h"
 #include "sim/oracles/subject.h"
 #include "sim/oracles/suite/oracles.h"
 #include "sim/oracles/suite/twin.h"
@@ -86,6 +88,8 @@ class MemberOracles {
   LimitDutyOracle limits_{subject_};
   WaiterOracle waiters_{subject_};
   TransferOracle handover_{subject_};
+  LateRenewalOracle late_renewals_{subject_};
+  DefragmentOracle defragments_{subject_};
   Twin twin_{Prng(subject_.plan.seed, "twin"),
              !subject_.plan.is_sequential && subject_.machine == 1 + subject_.plan.seed % subject_.plan.members,
              oracles_.recordings(), subject_.machine, !subject_.plan.is_sequential};
