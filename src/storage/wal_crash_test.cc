@@ -17,6 +17,7 @@
 #include "storage/engine_memory.h"
 #include "storage/log_store.h"
 #include "storage/recovery.h"
+#include "tests/script/seeds.h"
 
 namespace metastore::wal_crash_test {
 namespace {
@@ -180,10 +181,11 @@ bool run_script(Storage& storage, std::uint64_t seed) {
   return storage.boot() && storage.work(prng, 12) && storage.boot() && storage.work(prng, 6);
 }
 
-TEST_CASE("acknowledged entries survive a power loss at every file operation, boot and recovery included") {
+TEST_CASE("acknowledged entries survive a power loss at every file operation, boot and recovery included" *
+          doctest::test_suite("fuzzers")) {
   sim::CrashCounts seen;
   std::uint64_t releases = 0;
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+  for (const std::uint64_t seed : script::seeds(seeds)) {
     CAPTURE(seed);
     Storage whole(seed, 0);
     REQUIRE(run_script(whole, seed));

@@ -12,6 +12,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 # A shard that searches for a time has so many seeds before those of the next one begin.
 SHARD_SEEDS = 10**9
+# A round of the fuzzers takes up to so many seeds. There is one for so many seeds or seconds of the simulator.
+ROUND_SEEDS, ROUND_SECONDS = 400, 100
 
 
 @dataclasses.dataclass(frozen=True)
@@ -75,6 +77,19 @@ def is_known(simulator: Path, failure: Failure, scenario: Path) -> bool:
     return oracle_of(done.stdout) == failure.oracle
 
 
+def fuzz(programs: list[Path], firsts: range) -> bool:
+    """Gives fresh seeds to the randomized unit tests. Returns whether all have passed."""
+    for number, first in enumerate(firsts, 1):
+        for program in programs:
+            done = subprocess.run([program, "--test-suite=fuzzers"], capture_output=True, text=True, errors="replace",
+                                  env=os.environ | {"METASTORE_FIRST_SEED": str(first)})
+            if done.returncode != 0:
+                print(f"{done.stdout}{done.stderr}FAILED METASTORE_FIRST_SEED={first} {program} --test-suite=fuzzers")
+                return False
+        print(f"PASSED fuzzers, round {number} of {len(firsts)}", flush=True)
+    return True
+
+
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev hunt", description=__doc__)
     parser.add_argument("simulator", type=Path, help=argparse.SUPPRESS)
@@ -86,6 +101,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--profile")
     parser.add_argument("--no-shrink", action="store_true")
     parser.add_argument("--shrink-seconds", default="300", help=argparse.SUPPRESS)
+    parser.add_argument("--fuzzer", type=Path, action="append", help=argparse.SUPPRESS)
     parser.add_argument("--twice", action="store_true")
     parser.add_argument("--hashes", type=Path)
     parser.add_argument("--known", type=Path, default=ROOT / "tests" / "sim" / "known")
@@ -129,7 +145,9 @@ def main() -> int:
             subprocess.run([options.simulator, "shrink", "--seed", str(failure.seed), *settings, "--seconds",
                             options.shrink_seconds, "-o",
                             options.found / file_name(failure.seed, options.members)], check=False)
-    return 1 if unknown else 0
+    rounds = seeds[::ROUND_SEEDS][:options.seconds and 1 + options.seconds // ROUND_SECONDS]
+    fuzzers_pass = not options.fuzzer or fuzz(options.fuzzer, rounds)
+    return 0 if fuzzers_pass and not unknown else 1
 
 
 if __name__ == "__main__":

@@ -31,6 +31,14 @@ class Hunt(unittest.TestCase):
         self.assertEqual((0, "seeds from 3 on\nPASSED 2 seeds of 3..4\n"),
                          self.hunt("--from", "1", "--seeds", "6", "--shard", "2/3"))
 
+    def test_a_fuzzer_gets_the_first_seed_and_its_failure_is_shown(self):
+        fuzzer = self.found / "fuzzer"
+        fuzzer.write_text('#!/bin/sh\necho "seed $METASTORE_FIRST_SEED is wrong"; exit 1\n')
+        fuzzer.chmod(0o700)
+        status, output = self.hunt("--from", "3", "--seeds", "1", "--fuzzer", fuzzer)
+        self.assertEqual(1, status)
+        self.assertIn("seed 3 is wrong\nFAILED METASTORE_FIRST_SEED=3 ", output)
+
     def test_bad_words_are_refused(self):
         for words in ["--shard", "0/2"], ["--shard", "3/2"], ["--seeds", "0"], ["--seeds", "1", "--shard", "1/2"]:
             self.assertEqual(2, self.hunt(*words)[0], words)

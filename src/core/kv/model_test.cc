@@ -13,6 +13,7 @@
 #include "core/kv/applier.h"
 #include "core/kv/sample_requests.h"
 #include "core/proto/rpc.pb.h"
+#include "tests/script/seeds.h"
 
 namespace metastore::kv::model_test {
 namespace {
@@ -373,9 +374,9 @@ class Member {
   Applier applier_;
 };
 
-TEST_CASE("random requests get the same answers from a simple model") {
+TEST_CASE("random requests get the same answers from a simple model" * doctest::test_suite("fuzzers")) {
   std::map<std::string, int> seen;
-  for (std::uint64_t seed = 1; seed <= 400; ++seed) {
+  for (const std::uint64_t seed : script::seeds(400)) {
     Prng prng(seed, "model");
     SampleRequests samples(prng);
     const int txn_ops_max = static_cast<int>(prng.between(3, 9));

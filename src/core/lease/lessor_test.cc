@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/prng.h"
+#include "tests/script/seeds.h"
 
 namespace metastore::lease {
 namespace {
@@ -170,8 +171,8 @@ struct Model {
   bool primary = false;
 };
 
-TEST_CASE("random calls give the same results as a simple model") {
-  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+TEST_CASE("random calls give the same results as a simple model" * doctest::test_suite("fuzzers")) {
+  for (const std::uint64_t seed : script::seeds(200)) {
     Prng prng(seed, "leases");
     Lessor lessor;
     Model model;

@@ -14,6 +14,7 @@
 #include "core/base/prng.h"
 #include "core/mvcc/hash_scan.h"
 #include "core/mvcc/store.h"
+#include "tests/script/seeds.h"
 
 namespace metastore::mvcc {
 namespace {
@@ -377,8 +378,9 @@ class RandomRun {
   Model model_;
 };
 
-TEST_CASE("a store agrees with plain maps at every readable revision after random operations") {
-  for (std::uint64_t seed = 1; seed <= 150; ++seed) {
+TEST_CASE("a store agrees with plain maps at every readable revision after random operations" *
+          doctest::test_suite("fuzzers")) {
+  for (const std::uint64_t seed : script::seeds(150)) {
     CAPTURE(seed);
     RandomRun run(seed);
     for (int round = 0; round < 4; ++round) {

@@ -12,6 +12,7 @@
 #include "core/proto/raft.pb.h"
 #include "core/raft/cluster_test.h"
 #include "core/raft/quorum.h"
+#include "tests/script/seeds.h"
 
 namespace metastore::raft {
 namespace {
@@ -256,14 +257,14 @@ class Nemesis {
   std::uint64_t installed_ = 0;
 };
 
-TEST_CASE("random faults never break safety, and a healed cluster always recovers") {
+TEST_CASE("random faults never break safety, and a healed cluster always recovers" * doctest::test_suite("fuzzers")) {
   std::size_t terms_led = 0;
   std::uint64_t committed = 0;
   std::size_t reads = 0;
   std::uint64_t handed_over = 0;
   std::uint64_t changed = 0;
   std::uint64_t installed = 0;
-  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+  for (const std::uint64_t seed : script::seeds(300)) {
     CAPTURE(seed);
     const std::uint64_t members = seed % 2 == 0 ? 3 : 5;
     Nemesis nemesis(seed, members, seed % 3 == 0 ? 3 : members);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/watch/driver_test.h"
+#include "tests/script/seeds.h"
 
 namespace metastore::watch {
 namespace {
@@ -313,8 +314,9 @@ struct Expected {
   bool ended = false;
 };
 
-TEST_CASE("during random operations, every watcher gets exactly its events in order, or is canceled as compacted") {
-  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+TEST_CASE("during random operations, every watcher gets exactly its events in order, or is canceled as compacted" *
+          doctest::test_suite("fuzzers")) {
+  for (const std::uint64_t seed : script::seeds(60)) {
     Prng prng(seed, "watch hub test");
     Limits limits;
     limits.stream_credit_bytes = prng.below(400) + 1;
