@@ -9,6 +9,7 @@ import subprocess
 import time
 import unittest
 
+from tests import ROOT
 from tests.leftovers import temporary_directory
 from tests.options import SIMULATOR
 
@@ -26,6 +27,16 @@ def run(*words, **options):
     return subprocess.run([SIMULATOR, *words], capture_output=True, text=True, timeout=1500, **options)
 
 
+def run_in_terminal(*words):
+    screen, terminal = os.openpty()
+    with subprocess.Popen([SIMULATOR, "run", *words], stdout=terminal), open(screen, encoding="utf-8") as lines:
+        os.close(terminal)
+        output = ""
+        while "\nPASS " not in output:
+            output += next(lines)
+    return output
+
+
 class Runs(unittest.TestCase):
     def test_a_run_ends_in_one_line_and_its_hash_is_the_same_in_another_process(self):
         hashes = set()
@@ -39,15 +50,14 @@ class Runs(unittest.TestCase):
         self.assertEqual(len(hashes), 1)
 
     def test_a_terminal_gets_a_summary_in_place_of_the_settings(self):
-        screen, terminal = os.openpty()
-        with subprocess.Popen([SIMULATOR, "run", "--seed", "5", "--profile", "single"], stdout=terminal), \
-                open(screen, encoding="utf-8") as lines:
-            os.close(terminal)
-            output = ""
-            while "\nPASS " not in output:
-                output += next(lines)
+        output = run_in_terminal("--seed", "5", "--profile", "single")
         self.assertRegex(output, r"^Seed 5, profile single: 1 member, .*\n  simulated .*\n(  injected .*\n)?"
                                  rf"  checked +\d+ responses, .* elections?, \d+ boots?\n{PASS_LINE.pattern}\n$")
+
+    def test_the_readme_shows_what_its_seed_prints(self):
+        readme = (ROOT / "README.md").read_text(encoding="utf-8")
+        seed, shown = re.search(r"\$ \./dev sim --seed (\d+)\n(.*?) \.\.\.\n", readme, re.DOTALL).groups()
+        self.assertEqual(shown, run_in_terminal("--seed", seed).split(" sim_seconds=")[0])
 
     def test_the_oracles_of_recordings_raise_no_false_alarm(self):
         # They would rightly report a state that the simulator has corrupted.
