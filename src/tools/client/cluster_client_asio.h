@@ -27,6 +27,8 @@ class ClusterClient {
   /// Runs `attempt` with a connection until it succeeds, fails for good, or has failed too often.
   Status<server::CallFailure> retry(const Attempt& attempt);
   std::string sentence(const server::CallFailure& failure) const;
+  /// The body of an HTTP page of the current endpoint. None if it does not serve that page.
+  std::optional<std::string> page(const std::string& target);
   void pause(Duration time) { server::run_for(networks_.loop(), time); }
   const ClientSettings& settings() const { return settings_; }
 

@@ -236,6 +236,12 @@ Answer<std::optional<std::string>> Cluster::write(std::span<const Write> writes)
   return sentence(status.error());
 }
 
+bool Cluster::takes_windows() {
+  const std::optional<std::string> metrics = page("/metrics");
+  return metrics && metrics->find("\nmetastore_") != std::string::npos &&
+         metrics->find("metastore_prefix_quota_used_ratio") == std::string::npos;
+}
+
 Answer<std::size_t> Cluster::write_each(std::span<const Write> writes) {
   std::vector<Bytes> requests;
   for (std::size_t i = 0; i < writes.size(); ++i) {

@@ -52,6 +52,9 @@ class Cluster : public ClusterClient {
   Answer<bool> has_lease(LeaseId lease);
   /// One transaction. Returns why it was refused, if fewer or other keys might succeed. Other failures are errors.
   Answer<std::optional<std::string>> write(std::span<const Write> writes);
+  /// Whether the member is MetaStore without --prefix-quotas. Those judge a write before the earlier ones are applied,
+  /// so a window would pass them. etcd reorders concurrent calls, so most of a window would fail.
+  bool takes_windows();
   /// One transaction for each write, all under way at once. Returns how many of the first ones are known to be written.
   Answer<std::size_t> write_each(std::span<const Write> writes);
 

@@ -38,7 +38,8 @@ class Undo {
                             &Undo::skip_later_deletions, &Undo::check_outcome, &Undo::find_warnings}) {
       if (const Step done = (this->*step)(); !done) return cli::failed(done.error());
     }
-    PlanWriter writer(plan_, command_.txn_ops_max);
+    PlanWriter writer(plan_, command_.txn_ops_max,
+                      command_.applies && command_.txn_ops_max == 1 && cluster_.takes_windows());
     cli::Exit exit = preview_and_write(writer);
     if (!command_.writes_json) return exit;
     JsonText json;
@@ -68,7 +69,9 @@ class Undo {
     if (std::fflush(out) != 0) return cli::failed("cannot print the preview; nothing was written");
 
     const Step done = write_all(writer);
-    cli::Exit exit = done ? cli::Exit() : cli::failed(done.error() + "; the undo is incomplete");
+    cli::Exit exit =
+        done ? cli::Exit()
+             : cli::failed(done.error() + "; the undo is incomplete, and unconfirmed writes may still take effect");
     exit.to_stdout = "Wrote " + std::to_string(writer.written()) + " of " + keys_text(plan_.writes()) + ".\n" +
                      describe(writer.unwritten(), command_.rows);
     if (!writer.unwritten().empty()) exit.status = 1;

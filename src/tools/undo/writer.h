@@ -1,6 +1,7 @@
 // Divides the writes of a plan into transactions, and decides what follows from the result of each. A transaction that
 // fails for one key, or for its size, is halved until that key stands alone. So it never holds up other keys, and the
-// order of the plan is kept. If each key gets its own transaction, a window of transactions is sent at once instead.
+// order of the plan is kept. If each key gets its own transaction, a window of transactions can be sent at once
+// instead.
 #ifndef METASTORE_TOOLS_UNDO_WRITER_H_
 #define METASTORE_TOOLS_UNDO_WRITER_H_
 
@@ -26,7 +27,7 @@ struct Unwritten {
 class PlanWriter {
  public:
   /// `plan` must outlive this.
-  PlanWriter(const UndoPlan& plan, std::size_t txn_ops_max);
+  PlanWriter(const UndoPlan& plan, std::size_t txn_ops_max, bool has_windows = false);
 
   /// The writes of the next transaction or window. Empty at the end.
   std::span<const Difference* const> next() const { return std::span(writes_).subspan(done_, size_); }

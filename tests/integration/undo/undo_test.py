@@ -113,6 +113,13 @@ class Undo(unittest.TestCase):
         self.undo("--prefix=app/", f"--revision={revision}", "--max-txn-ops=20", "--apply")
         self.assertEqual([int(one["mod_revision"]) - revision for one in self.records()], [2] * 10 + [3] * 10)
 
+    def test_an_undo_stays_within_a_prefix_quota(self):
+        self.start("--prefix-quotas=app/=20keys")
+        revision = self.http.put_all([f"app/{number}" for number in range(20)])
+        self.ctl("del", "--prefix", "app/")
+        self.http.put_all([f"app/new{number}" for number in range(15)])
+        self.assertIn("Wrote 5 of 20 keys.", self.undo("--prefix=app/", f"--revision={revision}", "--apply", status=1))
+
     def test_the_preview_offers_the_start_of_a_purge_and_the_mark_before_it(self):
         self.start()
         before = self.purge({f"/registry/secrets/team/{number}": "v" for number in range(5)}, "active", "terminating")
