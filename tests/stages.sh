@@ -476,6 +476,7 @@ command_test() {
     want_packages "${deep_packages[@]}"
     want_prometheus
     want_nginx
+    want_haproxy
   fi
   run_stages "${stages[@]}"
 }
