@@ -25,7 +25,7 @@ fixed_seeds=1..8
 # How many of the seeds that follow from them are run: repeated, under AddressSanitizer, as drawn, with three members.
 seeds_repeated=12
 seeds_sanitized=8
-seeds_fresh=40
+seeds_fresh=300
 seeds_of_three=30
 releases=(655dd7b 7a16fd9 f565f3b 5bf2ccc 1067928 cc935b4 98d261a)
 simulator=src/sim/metastore-sim

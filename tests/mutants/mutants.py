@@ -22,7 +22,7 @@ RAFT_TEST = "src/core/raft/raft_test"
 SEEDS = 400
 CALM_SEEDS = 20
 # How many mutants with a scenario, and how many with a story or a test, a rotation takes.
-ROTATION_SCRIPTS = 3
+ROTATION_SCRIPTS = 5
 
 
 class Survived(Exception):
@@ -140,10 +140,11 @@ def check(variants: list[Variant], options: argparse.Namespace) -> int:
 
 
 def rotation(variants: list[Variant], turn: int) -> list[Variant]:
-    """One mutant for a third of the oracles, some with a scenario and some with a story. Each has its turn in time."""
+    """One mutant for two oracles in three, some with a scenario and some with a story. Each has its turn in time."""
     turn, third = divmod(turn, 3)
-    groups = [([one for one in variants if one.oracle == oracle], 1)
-              for oracle in sorted({one.oracle for one in variants if one.oracle})[third::3]]
+    oracles = sorted({one.oracle for one in variants if one.oracle})
+    del oracles[third::3]
+    groups = [([one for one in variants if one.oracle == oracle], 1) for oracle in oracles]
     groups.append(([one for one in variants if one.scenario], ROTATION_SCRIPTS))
     groups.append(([one for one in variants if one.story or one.test or one.program], ROTATION_SCRIPTS))
     names = {group[(turn + i) % len(group)].name for group, count in groups for i in range(count)}
