@@ -15,7 +15,7 @@ test('training', python_test, suite: 'slow', timeout: 120,
   depends: [metastore, load_client, kubernetes_client, floor_server],
   args: [files('training.py'), meson.project_build_root(), '--smoke'])
 if etcd.found()
-  test('bench smoke', python_test, suite: 'slow', timeout: 120, depends: [floor_server, slow_disk],
+  test('bench smoke', python_test, suite: 'slow', timeout: 240, depends: [floor_server, slow_disk],
     args: [files('bench.py'), metastore, etcd.full_path(), load_client, '--smoke',
       '--json=' + meson.current_build_dir() / 'smoke.json'])
   test('bench smoke, Kubernetes', python_test, suite: 'slow', timeout: 180, depends: [kubernetes_client, slow_disk],

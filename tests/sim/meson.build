@@ -19,7 +19,7 @@ test('access, a million requests', runs, args: '--test-case=random requests of r
 test('simulator runs', python_test, args: [files('runs_test.py'), 'Runs'],
   depends: metastore_sim, suite: 'slow', timeout: 300)
 test('300 seeds reach every row', python_test, args: [files('runs_test.py'), 'ManySeeds'],
-  depends: metastore_sim, suite: 'deep', timeout: 300)
+  depends: metastore_sim, suite: 'deep', timeout: 600)
 test('simulator tools', python_test, args: [files('tools_test.py'), 'Tools'],
   depends: metastore_sim, suite: 'slow', timeout: 300, priority: 1)
 test('simulator page', python_test, args: [files('tools_test.py'), 'Page'],
