@@ -3,7 +3,7 @@ the median of the rounds. Prints a table and writes it as JSON. Where one member
 (floor_server.cc) takes its turns too.
 
 Usage: bench.py METASTORE ETCD LOAD_CLIENT
-                [kubernetes | apiserver | field | store | recovery | growth | age | recorder | archive]
+                [kubernetes | apiserver | field | store | age | recorder]
                 [--quick | --smoke] [--only=WORD] [--gigabytes=N] [--peer-disk=DIRECTORY] [--json=PATH]
                 [--against=NAME] [--days=N]
 
@@ -30,13 +30,11 @@ from typing import Any
 
 from tests.bench.age_rows import add_age_rows
 from tests.bench.apiserver_rows import ApiserverRows
-from tests.bench.archive_rows import ARCHIVE_SIDES, ArchiveRows
 from tests.bench.calibration import requests_for
 from tests.bench.cluster_rows import ClusterRows
 from tests.bench.core_rows import CoreRows
 from tests.bench.field_rows import FieldRows
 from tests.bench.floor import FLOOR, FloorServer
-from tests.bench.growth_rows import GrowthRows
 from tests.bench.kubernetes_rows import KubernetesRows
 from tests.bench.large_value_rows import add_large_value_rows
 from tests.bench.login_rows import add_login_rows
@@ -60,8 +58,7 @@ BUSY_CLIENT = 0.8  # A load client that is on a CPU for this share of the time l
 # What runs in place of the usual rows.
 PARTS = {"kubernetes": lambda bench: KubernetesRows(bench).run(), "store": lambda bench: StoreRows(bench).run(),
          "apiserver": lambda bench: ApiserverRows(bench).run(), "field": lambda bench: FieldRows(bench).run(),
-         "growth": lambda bench: GrowthRows(bench).run(), "recorder": add_recorder_rows, "age": add_age_rows,
-         "recovery": lambda bench: ClusterRows(bench).recovery(), "archive": lambda bench: ArchiveRows(bench).run()}
+         "recorder": add_recorder_rows, "age": add_age_rows}
 
 
 class Invalid(Exception):
@@ -81,7 +78,6 @@ class Settings:
         self.seconds = 0.02 if self.smoke else 0.3 if self.quick else 1.0
         self.keys = 1_000 if self.smoke else 20_000 if self.quick else 100_000
         self.many_keys = 2_000 if self.smoke else 50_000 if self.quick else 1_000_000
-        self.growth = (self.keys * 50, self.keys)
 
 
 # --- the machine -----------------------------------------------------------------------------------------------------
@@ -497,10 +493,8 @@ def main():
     # Next to the JSON file: the system's temporary directory may be in memory, where a sync costs nothing.
     with temporary_directory(prefix="bench-", dir=os.path.dirname(os.path.abspath(settings.json))) as scratch:
         binaries = {OURS: metastore, settings.against or ETCD: etcd}
-        if settings.part == "growth":
-            binaries = {f"{keys:,} keys": metastore for keys in settings.growth}
-        if settings.part in ("recorder", "archive"):
-            binaries = dict.fromkeys(SIDES if settings.part == "recorder" else ARCHIVE_SIDES, metastore)
+        if settings.part == "recorder":
+            binaries = dict.fromkeys(SIDES, metastore)
         bench = Bench(binaries, load_client, settings, scratch)
         before = machine()
         bench.run()

@@ -546,11 +546,10 @@ int run(int argc, char** argv) {
   std::replace(report.first_error.begin(), report.first_error.end(), '"', '\'');
   std::printf(
       "{\"done\": %llu, \"errors\": %llu, \"first_error\": \"%s\", \"seconds\": %.6f, \"revisions\": %llu, "
-      "\"p50_us\": %u, \"p99_us\": %u, \"p999_us\": %u, \"max_us\": %u, \"pause_us\": %llu, \"lost\": %llu, "
-      "\"responses\": %llu}\n",
+      "\"p50_us\": %u, \"p99_us\": %u, \"max_us\": %u, \"pause_us\": %llu, \"lost\": %llu, \"responses\": %llu}\n",
       static_cast<unsigned long long>(report.done), static_cast<unsigned long long>(report.errors),
       report.first_error.c_str(), report.seconds, static_cast<unsigned long long>(after - before),
-      report.percentile(500), report.percentile(990), report.percentile(999), report.percentile(1000),
+      report.percentile(500), report.percentile(990), report.percentile(1000),
       static_cast<unsigned long long>(report.pause_us), static_cast<unsigned long long>(report.lost),
       static_cast<unsigned long long>(report.responses));
   return 0;

@@ -1,7 +1,5 @@
 """Hostile clients against the real process. During each attack its memory stays bounded, and a healthy client sees no
-error.
-
-`./dev bench attacks` measures how fast that client is."""
+error."""
 
 import json
 import resource
@@ -216,18 +214,17 @@ class Hostile(unittest.TestCase):
         cls.healthy()
 
     @classmethod
-    def healthy(cls, count=PUTS):
-        """The duration of a healthy client's puts. All must succeed."""
-        puts = [f"requests={count}", "in_flight=16", "keys=1000", "value=40"]
+    def healthy(cls):
+        """All puts of a healthy client must succeed."""
+        puts = [f"requests={PUTS}", "in_flight=16", "keys=1000", "value=40"]
         done = subprocess.run([LOAD_CLIENT, cls.server.endpoint, "put", *puts], capture_output=True, text=True,
                               timeout=170, check=False)
         assert done.returncode == 0, done.stderr
         report = json.loads(done.stdout)
-        assert (report["errors"], report["revisions"]) == (0, count), report
+        assert (report["errors"], report["revisions"]) == (0, PUTS), report
         # Without compaction, the history of these puts would grow like an attack's memory.
         probe = json.loads(cls.patiently("get", "none", "--consistency=s", "-w", "json"))
         cls.patiently("compact", str(probe["header"]["revision"]))
-        return report["seconds"]
 
     @classmethod
     def patiently(cls, *words):
