@@ -54,10 +54,11 @@ void add_compare(const Difference& one, etcdserverpb::Compare::CompareResult res
   compare.set_mod_revision(one.expected.value());
 }
 
-bool has_succeeded(const api::CallResult& txn) {
+std::optional<bool> has_succeeded(const api::CallResult& txn) {
   etcdserverpb::TxnResponse response;
-  return txn.code == StatusCode::ok &&
-         response.ParseFromArray(txn.message.data(), static_cast<int>(txn.message.size())) && response.succeeded();
+  if (txn.code != StatusCode::ok || !response.ParseFromArray(txn.message.data(), static_cast<int>(txn.message.size())))
+    return std::nullopt;
+  return response.succeeded();
 }
 
 void add_write(const Write& write, etcdserverpb::TxnRequest& txn) {
@@ -136,8 +137,8 @@ Answer<Page> Cluster::read(const KeySpan& span, Revision revision) {
   return page;
 }
 
-Answer<std::optional<KeyState>> Cluster::get(const std::string& key) {
-  Answer<Page> page = read(KeySpan::of_key(key), Revision());
+Answer<std::optional<KeyState>> Cluster::get(const std::string& key, Revision revision) {
+  Answer<Page> page = read(KeySpan::of_key(key), revision);
   if (!page) return page.error();
   return page.value().keys.empty() ? std::optional<KeyState>() : std::move(page.value().keys.front());
 }
@@ -233,7 +234,7 @@ Answer<std::optional<std::string>> Cluster::write(std::span<const Write> writes)
   if (is_too_large(status.error())) return Refusal("it is too large for the cluster's --max-request-bytes");
   if (is(status.error(), ErrorCode::too_many_ops)) return Refusal("the cluster's --max-txn-ops permits no write");
   if (is(status.error(), ErrorCode::lease_not_found)) return Refusal("its lease has ended meanwhile");
-  return sentence(status.error());
+  return "stopped at the key " + to_notation(writes.front().difference.key) + ": " + sentence(status.error());
 }
 
 bool Cluster::takes_windows() {
@@ -242,7 +243,7 @@ bool Cluster::takes_windows() {
          metrics->find("metastore_prefix_quota_used_ratio") == std::string::npos;
 }
 
-Answer<std::size_t> Cluster::write_each(std::span<const Write> writes) {
+Answer<std::vector<std::optional<bool>>> Cluster::write_each(std::span<const Write> writes) {
   std::vector<Bytes> requests;
   for (std::size_t i = 0; i < writes.size(); ++i) {
     etcdserverpb::TxnRequest request;
@@ -251,18 +252,18 @@ Answer<std::size_t> Cluster::write_each(std::span<const Write> writes) {
     if (i > 0) add_compare(writes[i - 1].difference, etcdserverpb::Compare::NOT_EQUAL, request);
     requests.push_back(Bytes::copy_of(request.SerializeAsString()));
   }
-  std::size_t written = 0;
+  std::vector<std::optional<bool>> outcomes(writes.size());
   bool was_sent = false;
   const auto status = retry([&]() -> Status<server::CallFailure> {
     // After a failure, this only connects again. The window may be too large for a slow link.
     if (std::exchange(was_sent, true)) return Done{};
     const auto results = connection().call_all("/etcdserverpb.KV/Txn", requests, settings().command_timeout);
     if (!results) return results.error();
-    while (written < writes.size() && has_succeeded(results.value()[written])) ++written;
+    std::ranges::transform(results.value(), outcomes.begin(), has_succeeded);
     return Done{};
   });
   if (!status) return sentence(status.error());
-  return written;
+  return outcomes;
 }
 
 }  // namespace metastore::tools::undo

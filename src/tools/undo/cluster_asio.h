@@ -45,7 +45,7 @@ class Cluster : public ClusterClient {
   Answer<Revision> current_revision(const std::string& key);
   /// Revision 0 is the current one.
   Answer<Page> read(const KeySpan& span, Revision revision);
-  Answer<std::optional<KeyState>> get(const std::string& key);
+  Answer<std::optional<KeyState>> get(const std::string& key, Revision revision = {});
   Answer<bool> may_read(const KeySpan& span);
   /// Continues `changes` up to the revision `last`. What is compacted, also meanwhile, becomes a gap.
   Step read_changes(const Selection& selection, Revision last, port::Logger& progress, Changes& changes);
@@ -55,8 +55,9 @@ class Cluster : public ClusterClient {
   /// Whether the member is MetaStore without --prefix-quotas. Those judge a write before the earlier ones are applied,
   /// so a window would pass them. etcd reorders concurrent calls, so most of a window would fail.
   bool takes_windows();
-  /// One transaction for each write, all under way at once. Returns how many of the first ones are known to be written.
-  Answer<std::size_t> write_each(std::span<const Write> writes);
+  /// One transaction for each write, all under way at once. Returns whether each has succeeded. That is unknown after
+  /// an error, because even the call that fills the store takes effect.
+  Answer<std::vector<std::optional<bool>>> write_each(std::span<const Write> writes);
 
  private:
   Status<server::CallFailure> check_version();

@@ -330,6 +330,7 @@ class Undo {
 
   Step write_all(PlanWriter& writer) {
     storage::ProgressMeter progress(&progress_, "writing keys", plan_.writes());
+    Changes meanwhile(now_);
     while (!writer.next().empty()) {
       std::vector<Write> writes;
       for (const Difference* one : writer.next()) {
@@ -338,10 +339,10 @@ class Undo {
         writes.push_back(std::move(write).value());
       }
       if (writer.is_window()) {
-        const Answer<std::size_t> written = cluster_.write_each(writes);
-        if (!written) return written.error();
-        progress.advance(written.value());
-        written.value() == writes.size() ? writer.on_written() : writer.on_interrupted(written.value());
+        const Answer<std::vector<bool>> are_written = write_window(writes, meanwhile);
+        if (!are_written) return are_written.error();
+        progress.advance(static_cast<std::uint64_t>(std::ranges::count(are_written.value(), true)));
+        writer.on_window(are_written.value());
         continue;
       }
       auto refusal = cluster_.write(writes);
@@ -356,6 +357,29 @@ class Undo {
       refusal.value() ? writer.on_refused(*refusal.value()) : writer.on_written();
     }
     return Done{};
+  }
+
+  /// The history tells which writes without a response have succeeded. The present would not, because a client may have
+  /// deleted such a key again, and must not get it twice.
+  Answer<std::vector<bool>> write_window(const std::vector<Write>& writes, Changes& meanwhile) {
+    const auto outcomes = cluster_.write_each(writes);
+    if (!outcomes) return outcomes.error();
+    if (std::ranges::count(outcomes.value(), std::optional<bool>()) > 0) {
+      const Answer<Revision> now = current_revision();
+      if (!now) return now.error();
+      if (const Step read = cluster_.read_changes(selection_, now.value(), progress_, meanwhile); !read)
+        return read.error();
+    }
+    std::vector<bool> are_written;
+    for (const std::optional<bool> outcome : outcomes.value()) {
+      const Write& write = writes[are_written.size()];
+      const std::span<const Event> events = meanwhile.of(write.difference.key);
+      const Answer<bool> is_there =
+          outcome || events.empty() ? outcome.value_or(false) : is_written(write, events.front().revision);
+      if (!is_there) return is_there.error();
+      are_written.push_back(is_there.value());
+    }
+    return are_written;
   }
 
   Answer<Write> write_of(const Difference& one) {
@@ -374,10 +398,11 @@ class Undo {
     return write;
   }
 
-  Answer<bool> is_written(const Write& write) {
-    const auto now = cluster_.get(write.difference.key);
-    if (!now) return now.error();
-    return write.difference.change == Change::created ? !now.value() : now.value() && now.value()->value == write.value;
+  /// Revision 0 is the current one.
+  Answer<bool> is_written(const Write& write, Revision revision = {}) {
+    const auto key = cluster_.get(write.difference.key, revision);
+    if (!key) return key.error();
+    return write.difference.change == Change::created ? !key.value() : key.value() && key.value()->value == write.value;
   }
 
   const UndoCommand& command_;

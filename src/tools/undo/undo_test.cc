@@ -171,18 +171,22 @@ TEST_CASE("a refused key holds up no other, and the order stays") {
   CHECK(describe(writer.unwritten(), 1) == "Not written: 4 keys\n  1000  (no)\n  and 3 more; --rows=0 lists all\n");
 }
 
-TEST_CASE("a window is bounded in calls and bytes, and begins again with one key after a failure") {
+TEST_CASE("a window is bounded in calls and bytes, and only its failed writes are repeated") {
   const UndoPlan large = deleted_keys(5, 400'000);
   CHECK(PlanWriter(large, 1, true).next().size() == 2);
   const UndoPlan plan = deleted_keys(300, 1);
   PlanWriter writer(plan, 1, true);
   CHECK(writer.next().size() == window_calls_max);
-  writer.on_interrupted(7);
-  CHECK(writer.written() == 7);
+  std::vector<bool> are_written(window_calls_max, true);
+  are_written[7] = are_written[100] = false;
+  writer.on_window(are_written);
+  CHECK(writer.written() == 254);
   CHECK(writer.next().front()->key == "1007");
   CHECK(!writer.is_window());
   writer.on_written();
-  CHECK(writer.is_window());
+  REQUIRE(writer.is_window());
+  CHECK(writer.next().front()->key == "1100");
+  CHECK(writer.next().back()->key == "1256");
 }
 
 TEST_CASE("the preview names the keys of each verdict") {

@@ -29,8 +29,14 @@ void PlanWriter::on_refused(const std::string& reason) {
   advance();
 }
 
-void PlanWriter::on_interrupted(std::size_t written) {
-  done_ += written;
+void PlanWriter::on_window(const std::vector<bool>& are_written) {
+  std::vector<const Difference*> left;
+  for (std::size_t i = 0; i < size_; ++i) {
+    if (!are_written[i]) left.push_back(writes_[done_ + i]);
+  }
+  if (left.empty()) return advance();
+  done_ += size_ - left.size();
+  std::copy_n(left.begin(), left.size(), &writes_[done_]);
   size_ = 1;
 }
 

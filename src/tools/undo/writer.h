@@ -32,11 +32,11 @@ class PlanWriter {
   /// The writes of the next transaction or window. Empty at the end.
   std::span<const Difference* const> next() const { return std::span(writes_).subspan(done_, size_); }
   bool is_window() const { return has_windows_ && size_ > 1; }
-  /// One of these three follows each next().
+  /// One of these two follows each transaction.
   void on_written();
   void on_refused(const std::string& reason);
-  /// Only the first writes of a window are known to have succeeded. The next one goes alone, which tells why.
-  void on_interrupted(std::size_t written);
+  /// Takes the result of each write of the window. The first one that is not written then goes alone, which tells why.
+  void on_window(const std::vector<bool>& are_written);
 
   std::size_t written() const { return done_ - unwritten_.size(); }
   const std::vector<Unwritten>& unwritten() const { return unwritten_; }

@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import re
+import signal
 import subprocess
 import threading
 import unittest
@@ -380,6 +381,48 @@ class Undo(unittest.TestCase):
             leader.kill()
             self.assertIn("Wrote 600 of 600 keys.", undo.communicate(timeout=120)[0])
         self.assertEqual([int(one["mod_revision"]) - revision for one in self.records()], list(range(2, 602)))
+
+    def delete_keys(self, count, padding=0, value="v"):
+        """Returns the keys, and the flags that bring them back."""
+        keys = [f"app/{number:03}" + "-" * padding for number in range(count)]
+        for first in range(0, count, 100):
+            revision = self.http.put_all(keys[first:first + 100], value)
+        self.ctl("del", "--prefix", "app/")
+        return keys, ["--prefix=app/", f"--revision={revision}", "--apply"]
+
+    def test_a_conflict_within_a_window_repeats_no_other_write(self):
+        self.start()
+        keys, flags = self.delete_keys(600, 500)
+        with self.launch(*flags, "--rows=0") as process:
+            # The preview exceeds the pipe's buffer, so the first write waits until it is read.
+            process.stdout.readline()
+            self.put(keys[70], "newer")
+            self.assertIn("Wrote 599 of 600 keys.", process.stdout.read())
+        # Six have made the keys, and only the conflicting one goes twice.
+        self.assertIn(b"\netcd_mvcc_txn_total 607\n", self.http.request("GET", "/metrics")[1])
+
+    def test_the_count_includes_the_writes_that_filled_the_store(self):
+        self.start("--quota-backend-bytes=6000000")
+        _, flags = self.delete_keys(900, value="v" * 4000)
+        out = self.undo(*flags, status=1)
+        self.assertRegex(out, r"stopped at the key app/\d+: .*database space exceeded")
+        self.assertIn(f"Wrote {len(self.records(keys_only=True))} of 900 keys.", out)
+
+    def test_a_write_whose_response_is_lost_is_not_repeated_after_a_client_has_deleted_its_key(self):
+        self.start()
+        keys, flags = self.delete_keys(300)
+        before = self.put("other")
+        with contextlib.ExitStack() as stack:
+            with Switchboard([], 0.4) as link:
+                endpoints = f"{HOST}:{link.before(self.server.client_port)},{self.server.endpoint}"
+                undo = stack.enter_context(self.launch(*flags, "--command-timeout=60s", ETCDCTL_ENDPOINTS=endpoints))
+                stack.callback(undo.kill)
+                wait_until(lambda: self.http.call("kv/range", key=b64(keys[100])).get("kvs"), 120)
+                undo.send_signal(signal.SIGSTOP)
+            self.ctl("del", "--prefix", "app/")
+            undo.send_signal(signal.SIGCONT)
+            self.assertIn("Wrote 300 of 300 keys.", undo.communicate(timeout=120)[0])
+        self.assertEqual(self.put("other") - before, 302)
 
     def test_an_undo_with_tls_and_users_goes_on_after_an_interruption(self):
         ca = Authority(self.enterContext(temporary_directory(prefix="metastore-undo-")))
