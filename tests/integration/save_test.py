@@ -2,12 +2,14 @@
 
 import fcntl
 import json
+import signal
 import subprocess
 import unittest
 from pathlib import Path
 
 from tests.integration.http_client import HttpClient
-from tests.integration.servers import Cluster, Server, etcd_programs
+from tests.integration.servers import HOST, Cluster, Server, etcd_programs
+from tests.integration.switchboard import Switchboard
 from tests.leftovers import temporary_directory
 from tests.options import ETCD, METASTORE
 from tests.waiting import wait_until
@@ -44,7 +46,7 @@ class Save(unittest.TestCase):
 
     def test_a_series_loses_only_its_oldest_files_and_none_to_an_empty_cluster(self):
         others = {"b.db", "b-x-20200101T000000Z-r1.db", "b-20200101T000000Z-r1.db.gz", "b-20200101T000000Z-r1-own.db"}
-        for name in *others, "b-unfinished.db.part", "b-29990101T000000Z-r1.db":
+        for name in *others, "b.db.unfinished-1.part", "b-29990101T000000Z-r1.db":
             (self.folder / name).touch()
         with Server(METASTORE) as member:
             http = HttpClient(self, member.endpoint)
@@ -70,6 +72,28 @@ class Save(unittest.TestCase):
             self.save(serving, after=(lost, stale))
             self.assertEqual(self.snapshot("status", "b.db")["revision"], revision)
         self.assertIn(lost.endpoint, self.save(serving, after=[lost], status=1))
+
+    def test_a_member_that_freezes_is_passed_over_and_killed_runs_leave_nothing_for_good(self):
+        with Server(METASTORE) as slow, Server(METASTORE) as serving, Switchboard([], 0, 500_000) as link:
+            for key in range(40):
+                HttpClient(self, slow.endpoint).put_all([str(key)], "v" * 1_000_000)
+            revision = HttpClient(self, serving.endpoint).put_all(["k"])
+            command = [METASTORE, "snapshot", "save", "b.db", "--command-timeout=60s", "--dial-timeout=60s",
+                       f"--endpoints={HOST}:{link.before(slow.client_port)},{serving.endpoint}"]
+            with subprocess.Popen(command, cwd=self.folder) as killed:
+                leftovers = wait_until(self.names)
+                killed.kill()
+            with subprocess.Popen(command, cwd=self.folder) as saving:
+                name, = wait_until(lambda: self.names() - leftovers)
+                wait_until(lambda: (self.folder / name).stat().st_size)
+                slow.process.send_signal(signal.SIGSTOP)
+                try:
+                    self.assertEqual(saving.wait(200), 0)
+                finally:
+                    saving.kill()
+                    slow.kill()
+        self.assertEqual(self.names(), {"b.db"})
+        self.assertEqual(self.snapshot("status", "b.db")["revision"], revision)
 
     def test_a_data_directory_wins_over_variables(self):
         with Server(METASTORE) as member:

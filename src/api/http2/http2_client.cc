@@ -240,7 +240,10 @@ void Http2Client::change_setting(http2::Setting setting, std::uint32_t value) {
 }
 
 void Http2Client::ping_after_data() {
-  if (!std::exchange(may_ping_, false)) return;
+  if (std::exchange(may_ping_, false)) ping();
+}
+
+void Http2Client::ping() {
   is_pinging_ = true;
   nghttp2_must(nghttp2_submit_ping(session_.get(), NGHTTP2_FLAG_NONE, nullptr));
 }

@@ -82,8 +82,9 @@ class Http2Client {
   /// The call's result is code canceled. Requires: it is open.
   void cancel(StreamId stream, std::vector<CallResult>& results);
 
-  /// Requires, for both: close() was not called.
+  /// Requires, for all three: close() was not called.
   void change_setting(http2::Setting setting, std::uint32_t value);
+  void ping();
   /// Pings only if data has followed the answer to its last ping. Servers allow that at any rate.
   void ping_after_data();
 

@@ -81,8 +81,9 @@ Status<CallFailure> BlockingClient::read_stream(const StreamWish& wish, const st
   Instant deadline = loop_.now() + wish.silence_max;
   for (bool wants_more = true; wants_more;) {
     if (failure_ || loop_.now() >= deadline) return failure();
-    if (!wait(is_finite ? deadline : reminder_due) && !failure_ && !is_finite) {
-      http2_.send(stream, Bytes::copy_of(wish.reminder));
+    if (!wait(reminder_due) && !failure_) {
+      if (is_finite && std::exchange(is_silent_, true)) return failure();
+      is_finite ? http2_.ping() : http2_.send(stream, Bytes::copy_of(wish.reminder));
       reminder_due = loop_.now() + wish.period;
     }
     for (const api::StreamMessage& response : http2_.take_received()) {
@@ -125,6 +126,7 @@ void BlockingClient::on_connect_failed(const port::ConnectError& error) {
 }
 
 void BlockingClient::on_bytes(BytesView bytes) {
+  is_silent_ = false;
   http2_.receive(bytes, results_);
   loop_.stop();
 }

@@ -33,7 +33,9 @@ struct CallFailure {
 struct StreamWish {
   std::string_view path;
   std::string request;
-  std::string reminder;  ///< A request that is sent after each `period`. Without one, the server ends the stream.
+  /// A request that is sent after each `period`. Without one, the server ends the stream. It is then pinged instead,
+  /// and the stream fails if no byte arrives for a whole period.
+  std::string reminder;
   Duration period;
   Duration silence_max;  ///< The stream fails after this time without a response.
 };
@@ -77,6 +79,7 @@ class BlockingClient final : private port::Connector, private port::ConnectionUs
   std::unique_ptr<port::Connection> connection_;
   std::string unsent_;
   bool is_writing_ = false;
+  bool is_silent_ = false;  ///< Since the last ping.
   std::vector<api::CallResult> results_;
   std::optional<CallFailure> failure_;
 };

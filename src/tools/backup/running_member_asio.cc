@@ -23,6 +23,18 @@ port::StorageStatus rename_durably(port::Files& files, const std::string& from, 
   return status ? files.sync_directory("") : status;
 }
 
+/// Returns a new name for the download, and removes those of earlier runs. So a killed run leaves one file at most. An
+/// earlier run that is still under way then fails, and cannot give its name to the incomplete file of this one.
+port::StorageResult<std::string> unfinished_name(port::Files& files, const std::filesystem::path& path) {
+  const std::string prefix = path.filename().string() + ".unfinished-";
+  const auto names = files.list("");
+  if (!names) return names.error();
+  for (const std::string& name : names.value()) {
+    if (const auto status = name.starts_with(prefix) ? files.remove(name) : Done{}; !status) return status.error();
+  }
+  return prefix + std::to_string(wall_clock().unix_nanoseconds);
+}
+
 /// The files such as backup-20270102T030405Z-r77.db, for backup.db.
 class BackupSeries {
  public:
@@ -50,16 +62,13 @@ class BackupSeries {
     return marked ? fallen : fallen.followed_by(". Then: " + marked.error().message());
   }
 
-  /// It is always the same, so a killed run leaves one file at most.
-  std::string unfinished_name() const { return prefix_ + "unfinished" + extension_; }
-
   /// Renames the unfinished file, and then removes the oldest ones. Returns its new name.
-  port::StorageResult<std::string> add(std::int64_t revision, std::uint64_t kept) {
+  port::StorageResult<std::string> add(const std::string& unfinished, std::int64_t revision, std::uint64_t kept) {
     std::string time;
     append_time(time, wall_clock());
     std::erase_if(time, [](char letter) { return letter == '-' || letter == ':'; });
     const std::string name = prefix_ + time.substr(0, time.find('.')) + "Z-r" + std::to_string(revision) + extension_;
-    port::StorageStatus status = rename_durably(files_, unfinished_name(), name);
+    port::StorageStatus status = rename_durably(files_, unfinished, name);
     if (!status) return status.error();
     std::erase_if(saved_, [&](const auto& one) { return one.second == name || files_.exists(mark_of(one.second)); });
     while (status && saved_.size() >= kept) status = files_.remove(saved_.extract(saved_.begin()).value().second);
@@ -89,8 +98,10 @@ class BackupSeries {
 /// Returns what has failed at the member. `written` gets what has failed here.
 Status<server::CallFailure> download(ClusterClient& client, port::File& file, ProgressLines& progress,
                                      port::StorageStatus& written) {
-  // A member reads its whole store before it sends the first bytes.
+  // A member reads its whole store before it sends the first bytes. Pings tell that from a frozen member, at the rate
+  // of etcdctl, which servers permit.
   const server::StreamWish wish{.path = "/etcdserverpb.Maintenance/Snapshot",
+                                .period = Duration::seconds(10),
                                 .silence_max = std::max(client.settings().command_timeout, Duration::seconds(300))};
   std::optional<storage::ProgressMeter> meter;
   std::uint64_t offset = 0;
@@ -119,8 +130,12 @@ port::StorageStatus verify_download(port::File& file, ProgressLines& progress) {
 Printed save_from(ClusterClient& client, std::filesystem::path path, std::uint64_t kept) {
   const std::string folder = path.has_parent_path() ? path.parent_path() : ".";
   auto directory = storage::PosixFiles::open_existing(folder);
-  // Two runs would share the unfinished file, and one could prune for a file that the other is still writing.
-  if (directory && kept > 0) directory = storage::PosixFiles::open_exclusively(folder);
+  // Each run decides by the files that it has found at its start.
+  if (directory && kept > 0) {
+    if (storage::PosixFiles::is_locked(directory.value()->full_path("lock")))
+      return port::StorageError{"another process is using " + folder, "wait until the other backup has finished"};
+    directory = storage::PosixFiles::open_exclusively(folder);
+  }
   if (!directory) return directory.error();
   BackupSeries series(*directory.value(), path);
   if (const auto status = kept > 0 ? series.read() : Done{}; !status) return status.error();
@@ -141,13 +156,13 @@ Printed save_from(ClusterClient& client, std::filesystem::path path, std::uint64
     if (!fetched) return port::StorageError{client.sentence(fetched.error())};
     return written ? verify_download(file, progress) : written;
   };
-  // Without the lock, the name must be unique.
-  const std::string name =
-      series.unfinished_name() + (kept > 0 ? "" : "." + std::to_string(wall_clock().unix_nanoseconds));
+  const auto unfinished = unfinished_name(*directory.value(), path);
+  if (!unfinished) return unfinished.error();
+  const std::string& name = unfinished.value();
   if (const auto status = storage::write_complete(*directory.value(), name, fill); !status) return status.error();
   const std::int64_t revision = current.header().revision();
   if (kept > 0) {
-    const auto added = series.add(revision, kept);
+    const auto added = series.add(name, revision, kept);
     if (!added) return added.error();
     path.replace_filename(added.value());
   } else if (const auto status = rename_durably(*directory.value(), name, path.filename()); !status) {

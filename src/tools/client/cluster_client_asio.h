@@ -38,6 +38,7 @@ class ClusterClient {
   Status<server::CallFailure> call(const std::string& method, const Request& request, Response& response) {
     const auto bytes = client_->call("/etcdserverpb." + method, request.SerializeAsString(), settings_.command_timeout);
     if (!bytes) return bytes.error();
+    has_answered_ = true;
     if (!response.ParseFromArray(bytes.value().data(), static_cast<int>(bytes.value().size()))) return foreign_answer();
     return Done{};
   }
