@@ -26,6 +26,10 @@ metadata:
 spec:
   restartPolicy: Never
   {{- pick $member "enableServiceLinks" "automountServiceAccountToken" "securityContext" "imagePullSecrets" "nodeSelector" "tolerations" "serviceAccountName" | toYaml | nindent 2 }}
+  {{- with (.Values.affinity).nodeAffinity }}
+  affinity:
+    nodeAffinity: {{ toJson . }}
+  {{- end }}
   containers:
     - name: backup
       {{- pick (first $member.containers) "image" "imagePullPolicy" "securityContext" "terminationMessagePolicy" | toYaml | nindent 6 }}
