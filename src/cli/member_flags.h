@@ -6,7 +6,7 @@
 /// etcd's flags, in the order of the sections of the help.
 #define METASTORE_ETCD_FLAGS(X)                                                                                        \
   X(text, config_file, "config-file", "FILE", "",                                                                      \
-    "YAML or JSON file with the settings; all other flags and variables are then ignored.")                            \
+    "YAML or JSON file with the settings; other flags and variables are then ignored, except root's password file.")   \
   X(text, name, "name", "NAME", "default", "Human-readable name of this member.")                                      \
   X(text, data_dir, "data-dir", "DIR", "${name}.metastore",                                                            \
     "Directory of this member's data; created with mode 0700.")                                                        \

@@ -120,6 +120,8 @@ Result<Flags, Exit> flags_of_file(const Flags& typed, std::string_view text) {
   if (settings.value().empty()) return bad_configuration(typed.config_file + " has no settings");
   Flags flags;
   flags.config_file = typed.config_file;
+  // One of them may be about a root password that has no effect.
+  flags.warnings = typed.warnings;
   for (const YamlSetting& setting : settings.value()) {
     if (const auto taken = take_setting(setting, flags); !taken) {
       return after_warnings(flags.warnings, wrong(taken.error()));
