@@ -57,11 +57,13 @@ class TraceDirectory {
   static port::StorageResult<TraceDirectory> open(std::string path, User user = User::tool);
 
   port::Files& files() const { return *files_; }
-  port::Files& log_files() const { return *log_; }
+  storage::PosixFiles& log_files() const { return *log_; }
   storage::PosixFiles& engine_files() const { return *engine_; }
   EngineReader& engine_reader() const { return *engine_reader_; }
   /// Whether a member was writing it when an observer opened it.
   bool is_live() const { return is_live_; }
+  /// Whether a member has it now.
+  bool is_held() const { return storage::PosixFiles::is_held(files_->full_path("lock")); }
   /// Of the files of turns, rising.
   port::StorageResult<std::vector<std::uint64_t>> numbers() const;
   /// The newest one that can be read, or an empty one. A replay reports the others.

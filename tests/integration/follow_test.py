@@ -11,6 +11,7 @@ from pathlib import Path
 from tests.integration.checker import Checker
 from tests.integration.http_client import HttpClient
 from tests.integration.servers import Cluster, Server
+from tests.leftovers import temporary_directory
 from tests.mutants.random_load import SECRET, Load
 from tests.options import METASTORE, SIMULATOR
 from tests.waiting import wait_until
@@ -83,15 +84,18 @@ class Follow(unittest.TestCase):
             checker.finish()
             self.assertGreater(checker.metric("skipped"), skipped)
 
-    def test_an_idle_member_is_covered_and_one_without_a_trace_is_not(self):
-        with Server(METASTORE) as member:
-            checker = self.follow(member)
-            self.put_and_await(member, checker)
-            wait_until(lambda: checker.metric("covered") > checker.metric("checked_timestamp") + 6, 120)
-            member.kill()
-            member.arguments = ["--trace-dir=elsewhere"]
-            HttpClient(self, member.start().endpoint).put_all(["k"])
-            wait_until(lambda: checker.metric("updated") > checker.metric("covered") + 3)
+    def test_an_idle_member_is_covered_but_not_one_that_writes_without_a_trace_or_is_dead(self):
+        with temporary_directory() as trace, Server(METASTORE, [f"--trace-dir={trace}"]) as member:
+            checker = self.enterContext(Checker(SIMULATOR, trace, member.directory))
+
+            def write_to_log():
+                next(Path(member.data_directory).glob("member/wal/*.wal")).touch()
+
+            for fault in write_to_log, member.kill:
+                self.put_and_await(member, checker)
+                wait_until(lambda: checker.metric("covered") > checker.metric("checked_timestamp") + 8, 120)
+                fault()
+                wait_until(lambda: checker.metric("updated") > checker.metric("covered") + 3)
 
     def test_it_checks_a_run_from_before_the_times_in_its_metrics_file(self):
         for version, lacking in ("0.8", "nothing"), ("0.7", "trace_|covered"):

@@ -125,13 +125,14 @@ class Follower {
     phase_ == Phase::stopped ? void(figures_.pass_until(time)) : figures_.skip_until(time);
   }
 
-  /// At the end of the trace. A member that has stopped recording oversleeps, or still writes to its log.
+  /// At the end of the trace. A member that has stopped recording is gone, oversleeps, or still writes to its log.
   bool is_member_idle(WallTime now) const {
     constexpr Duration margin = Duration::seconds(5);
     if (phase_ != Phase::checked || !replayer_->is_checking() || now - turn_seen_at_ - margin > sleep_) return false;
-    // The path may be a --trace-dir, which has no log.
+    const TraceDirectory& trace = replayer_->playback().directory();
+    if (!trace.is_held()) return false;
     std::error_code error;
-    for (const auto& entry : std::filesystem::directory_iterator(path_ + "/member/wal", error)) {
+    for (const auto& entry : std::filesystem::directory_iterator(trace.log_files().full_path(""), error)) {
       struct stat status{};
       if (entry.path().extension() != ".wal" || ::stat(entry.path().c_str(), &status) != 0) continue;
       if (WallTime{status.st_mtime * 1'000'000'000} - turn_seen_at_ > margin) return false;
