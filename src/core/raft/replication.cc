@@ -104,15 +104,12 @@ bool needs_answer(const State& state, const AppendRequest& request) {
 }
 
 /// The previous index of an append without entries. A heartbeat may overtake entries that are in flight. So it names
-/// only an index that the peer is known to have, or else the peer would reject it. A few bytes are cheap to send again.
-/// If they get no answer for a heartbeat interval, the heartbeat names the last one, and a rejection shows their loss.
+/// only an index that the peer is known to have, or else the peer would reject it.
 LogIndex claimed(const State& state, const Peer& peer) {
   const Progress& progress = peer.progress;
   const LogIndex match = progress.match_index();
   const bool is_known = match != LogIndex() && match >= state.log.floor();
-  const bool is_overdue =
-      progress.can_send_entries(few_bytes) && state.now >= peer.moved_at + state.config.heartbeat_interval;
-  const bool claims_all = progress.mode() != Progress::Mode::replicate || !is_known || is_overdue;
+  const bool claims_all = progress.mode() != Progress::Mode::replicate || !is_known;
   return claims_all ? progress.next_index().previous() : match;
 }
 
@@ -133,12 +130,14 @@ void send_append(State& state, MemberId to, Peer& peer, std::vector<Entry> entri
        state.vote_write, out);
 }
 
-/// Larger entries that get no answer for an election timeout may be lost, or the link may be slow. A message that
-/// follows them tells the difference. Sending them again on a slow link would keep the peer from ever catching up.
+/// Entries that get no answer may be lost, or the link may be slow. A message that follows them tells the difference.
+/// Sending them again on a slow link would keep the peer from ever catching up. A few bytes get a heartbeat interval
+/// before that message, and more get an election timeout.
 void check_for_loss(State& state, MemberId to, const Peer& peer, Output& out) {
   const Progress& progress = peer.progress;
-  if (!progress.has_in_flight() || progress.can_send_entries(few_bytes)) return;
-  if (state.now < peer.moved_at + state.config.election_timeout) return;
+  const Duration wait =
+      progress.can_send_entries(few_bytes) ? state.config.heartbeat_interval : state.config.election_timeout;
+  if (!progress.has_in_flight() || state.now < peer.moved_at + wait) return;
   const LogIndex last = progress.next_index().previous();
   send(state, to, AppendRequest{state.term, last, state.log.term_at(last)}, state.vote_write, out);
 }
