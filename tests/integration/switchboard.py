@@ -10,7 +10,7 @@ import os
 import socket
 import struct
 import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Self
 
 from tests.integration.servers import HOST, Server, free_ports
@@ -31,7 +31,15 @@ def socket_name(local: Address, remote: Address) -> str:
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, netlink_sock_diag) as kernel:
         kernel.send(struct.pack("=IHH8x", 16 + len(body), by_family, is_request) + body)
         kind, inode = struct.unpack_from("=4xH78xI", kernel.recv(1_024))
-    return f"socket:[{inode}]" if kind == by_family else ""  # Otherwise the socket is gone.
+    return f"socket:[{inode}]" if kind == by_family and inode else ""  # Otherwise its process has closed it.
+
+
+def open_files(pid: int) -> Iterator[str]:
+    # The process or one of its descriptors may be gone by now.
+    with contextlib.suppress(OSError):
+        for descriptor in os.listdir(f"/proc/{pid}/fd"):
+            with contextlib.suppress(OSError):
+                yield os.readlink(f"/proc/{pid}/fd/{descriptor}")
 
 
 class Switchboard:
@@ -44,6 +52,7 @@ class Switchboard:
         self.delays: dict[str, float] = {}  # In further seconds each way, by the name of the member.
         self.dropping: set[str] = set()  # At these members, a large packet is lost, and blocks its connection.
         self.breaking: dict[str, int] = {}  # A connection of these names breaks after so many bytes.
+        self.owners: dict[str, str] = {}  # The names of the members, by those of their sockets.
         self.bytes_per_second = bytes_per_second
         self.round_trip = round_trip_seconds
         self.loop = asyncio.new_event_loop()
@@ -66,17 +75,15 @@ class Switchboard:
         self.breaking.clear()
 
     def caller(self, accepted: asyncio.StreamWriter) -> str:
-        """The member whose process owns the other end of the connection."""
+        """The member whose process owns the other end of the connection.
+
+        A search stalls all relays, and members dial again if they get no answer. So one search serves all connections
+        that wait. With one search for each, a busy machine never catches up."""
         wanted = socket_name(accepted.get_extra_info("peername"), accepted.get_extra_info("sockname"))
-        for member in filter(lambda one: one.process, self.members):
-            folder = f"/proc/{member.process.pid}/fd"
-            # The member or one of its descriptors may be gone by now.
-            with contextlib.suppress(OSError):
-                for name in os.listdir(folder):
-                    with contextlib.suppress(OSError):
-                        if os.readlink(os.path.join(folder, name)) == wanted:
-                            return member.name
-        return ""
+        if wanted and wanted not in self.owners:
+            self.owners = {name: member.name for member in self.members if member.process
+                           for name in open_files(member.process.pid)}
+        return self.owners.get(wanted, "")
 
     def arrival(self, pair: Pair) -> float:
         return self.loop.time() + self.round_trip / 2 + max(self.delays.get(name, 0) for name in pair)
