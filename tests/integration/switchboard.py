@@ -77,8 +77,8 @@ class Switchboard:
     def caller(self, accepted: asyncio.StreamWriter) -> str:
         """The member whose process owns the other end of the connection.
 
-        A search stalls all relays, and members dial again if they get no answer. So one search serves all connections
-        that wait. With one search for each, a busy machine never catches up."""
+        Listing the members' sockets stalls all relays, so one list serves all waiting connections. Otherwise, on a
+        busy machine, the members would time out and dial again faster than the relays could answer."""
         wanted = socket_name(accepted.get_extra_info("peername"), accepted.get_extra_info("sockname"))
         if wanted and wanted not in self.owners:
             self.owners = {name: member.name for member in self.members if member.process
