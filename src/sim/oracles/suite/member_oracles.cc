@@ -33,8 +33,26 @@ Survey survey_of(const mvcc::Store& store, Revision revision, Instant now) {
   return survey;
 }
 
+/// A Defragment responds once the engine has erased the freed records. In the worst case, that is all of its records.
+Duration time_to_erase(const Subject& subject) {
+  struct Sum final : port::RowVisitor {
+    port::StorageStatus row(BytesView key, BytesView value) override {
+      bytes += key.size() + value.size();
+      return Done{};
+    }
+    std::uint64_t bytes = 0;
+  } sum;
+  storage::Checkpointer* const checkpointer = subject.member->checkpointer();
+  if (checkpointer == nullptr || !checkpointer->jobs().engine->read(Table::records, sum)) return {};
+  const Limits& limits = subject.replica().config().limits;
+  const Duration rest = Duration::microseconds(static_cast<std::int64_t>(limits.upkeep_rest_us));
+  const std::uint64_t slice_bytes = 4 * limits.upkeep_slice_bytes;  // As in Upkeep::run.
+  return (subject.plan.disk.work_max + rest) * static_cast<std::int64_t>(sum.bytes / slice_bytes);
+}
+
 /// A physical compaction responds once it has freed the history, in steps with the configured pause between them.
 Duration time_to_free(const Subject& subject, const ClientRequest& request) {
+  if (request.method == kv::Method::defragment) return time_to_erase(subject);
   kv::CompactionRequest compaction;
   if (request.method != kv::Method::compact || !kv::read(request.message.view(), compaction) || !compaction.physical)
     return {};
