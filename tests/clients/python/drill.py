@@ -7,6 +7,7 @@ import os
 import sys
 import threading
 import time
+import traceback
 from collections.abc import Callable
 from typing import Any
 
@@ -66,3 +67,8 @@ def repeat(activity: Callable[[Any], None]) -> None:
 application = Application()
 for one in (application.put, application.watch, *([application.lease] if TTL else [])):
     threading.Thread(target=repeat, args=[one]).start()
+# grpcio can hang past a call's deadline. The log then shows where.
+while True:
+    time.sleep(60)
+    for frame in sys._current_frames().values():
+        print("A thread is at:\n", *traceback.format_stack(frame), file=sys.stderr, flush=True)
