@@ -105,6 +105,8 @@ void RaftObserver::check_elections(const ReplicaStatus& status, const Effects& e
       subject_.verdict.take(elections.on_vote(now, self, asked->term, self));
     const auto* vote = get_if<raft::VoteReply>(&envelope.message);
     if (vote == nullptr || !vote->granted || vote->pre_vote) continue;
+    // On another disk it can hear a clone. Its vote reaches no one, because the original does not admit it.
+    if (!subject_.is_on_own_disk && subject_.member->peer_link().answering(envelope.to) == nullptr) continue;
     subject_.verdict.take(elections.on_vote(now, self, vote->campaign_term, envelope.to));
   }
   for (const raft::PeerStatus& peer : subject_.replica().peers()) {
