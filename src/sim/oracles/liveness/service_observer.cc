@@ -15,7 +15,11 @@ void ServiceObserver::on_input(const Input& input) {
     if (now - fetching_.extract(fetched->id).mapped() > slow_write(subject_.plan)) service_.on_delay(now);
   }
   if (const auto* connected = get_if<PeerConnected>(&input.event)) service_.on_connection(now, connected->peer);
-  if (const auto* refused = get_if<PeerUnreachable>(&input.event)) service_.on_connection(now, refused->peer);
+  if (const auto* refused = get_if<PeerUnreachable>(&input.event)) {
+    service_.on_connection(now, refused->peer);
+    // The member forgets that leader, and can follow it again in the same turn.
+    if (refused->peer == leader_) leader_ = MemberId();
+  }
   if (const auto* lost = get_if<PeerLost>(&input.event)) service_.on_connection(now, lost->peer);
 }
 
