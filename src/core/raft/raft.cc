@@ -53,9 +53,12 @@ struct Dispatch {
 
 void write(State& state, Output& out) {
   const bool has_vote = state.vote_write > state.outbox.last_write();
-  if (!has_vote && !state.log.has_unwritten()) return;
+  // A new commit index alone causes no write, because a leader sends it again. A change of the members is the
+  // exception: without the new peer URLs, a restarted member may find no leader.
+  const LogIndex change = state.membership.index();
+  const bool has_change = state.written_hard_state.commit < change && change <= state.commit;
+  if (!has_vote && !has_change && !state.log.has_unwritten()) return;
   LogWrite batch{.id = state.outbox.begin_write(state.now)};
-  // A new commit index alone causes no write, because a leader sends it again. It is written along with other changes.
   const HardState hard_state{state.term, state.vote, state.commit};
   if (hard_state != state.written_hard_state) batch.hard_state = state.written_hard_state = hard_state;
   batch.append = state.log.take_unwritten(batch.id);

@@ -121,7 +121,7 @@ TEST_CASE("only a leader reports the progress of the other members") {
   CHECK(raft.peers().empty());
   raft.on_message(now, MemberId(2), VoteReply{Term(1), Term(2), true, true}, out);
   raft.flush(now, out);
-  raft.on_log_written(now, LogWriteId(1), out);
+  raft.on_log_written(now, out.log_writes.back().id, out);
   raft.on_message(now, MemberId(2), VoteReply{Term(2), Term(2), false, true}, out);
   REQUIRE(raft.role() == Role::leader);
   raft.flush(now, out);
