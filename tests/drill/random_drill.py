@@ -106,8 +106,8 @@ class Run:
 
 
 def parse_arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(description=__doc__, allow_abbrev=False)
-    parser.add_argument("metastore", type=program)
+    parser = argparse.ArgumentParser(prog="./dev drill --random", description=__doc__, allow_abbrev=False)
+    parser.add_argument("metastore", type=program, help=argparse.SUPPRESS)
     parser.add_argument("--on", action="append", choices=("MetaStore", "etcd"), help="may be given twice")
     parser.add_argument("--release", type=program, help="MetaStore 0.7. Without it, no cluster is mixed")
     parser.add_argument("--seed", type=int, default=random.randrange(10**9), help="of the first schedule")
@@ -123,7 +123,7 @@ def parse_arguments() -> argparse.Namespace:
 
 def print_table(figures: dict[str, Figures]) -> None:
     layout = "| {:<7} |" + " {:>15} |" * len(judge.COLUMNS)
-    print(f"\nEach cell shows {' / '.join(figures)}.\n")
+    print(f"\nOn {' / '.join(figures)}:\n")
     print(layout.format("library", *judge.COLUMNS))
     print(layout.format("-" * 7, *["-" * 15] * len(judge.COLUMNS)))
     for library in LIBRARIES:
