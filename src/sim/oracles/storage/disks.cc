@@ -8,9 +8,12 @@ std::optional<Violation> DiskOracle::on_refused(Instant now, std::string_view me
                                                 bool works) const {
   // If a whole segment is in the place of another one, each file looks intact. Then the message names the log.
   const bool is_log = damaged.starts_with("member/wal/");
+  // An engine whose newest checkpoint is damaged can open the one before. Then the message names the checkpoint.
+  const bool is_engine = damaged.starts_with("member/db/");
+  const auto names = [message](std::string_view text) { return message.find(text) != std::string_view::npos; };
   const bool is_refused_by_name =
-      !damaged.empty() && (message.find(damaged) != std::string_view::npos ||
-                           (is_log && message.find("the log in member/wal ends at") != std::string_view::npos));
+      !damaged.empty() && (names(damaged) || (is_log && names("the log in member/wal ends at")) ||
+                           (is_engine && names("the checkpoint in member/db ends at")));
   if (!works || is_refused_by_name) return std::nullopt;
   return Violation{Oracle::boots_or_refuses, now, "a boot was refused: " + std::string(message)};
 }

@@ -23,6 +23,9 @@ TEST_CASE("storage/boots-or-refuses accepts a refused boot that names the change
   CHECK_FALSE(said(oracle.on_refused(at(1), "member/x: a bad checksum", "", true)).empty());
   const std::string log = "the log in member/wal ends at entry 5: its newest segments are gone or old ones";
   CHECK(said(oracle.on_refused(at(1), log, "member/wal/1.wal", true)).empty());
+  const std::string checkpoint = "the checkpoint in member/db ends at entry 28, but the log in member/wal begins after";
+  CHECK(said(oracle.on_refused(at(1), checkpoint, "member/db/rows", true)).empty());
+  CHECK_FALSE(said(oracle.on_refused(at(1), checkpoint, "member/wal/1.wal", true)).empty());
   CHECK_FALSE(said(oracle.on_refused(at(1), log, "member/identity", true)).empty());
   CHECK(said(oracle.on_failure(at(1), "sync", false)).empty());
   CHECK(said(oracle.on_failure(at(1), "sync", true)) == "storage failed on a disk that works: sync");
