@@ -437,6 +437,33 @@ TEST_CASE("a keep-alive that comes to the leader again, long after it was answer
   CHECK(leases().revoked == 1);
 }
 
+TEST_CASE("a late response of the leader shortens a renewal, but not the remaining time of a lease") {
+  Cluster cluster(3);
+  cluster.begin();
+  const std::uint64_t follower = cluster.follower();
+  cluster.ask(follower, 1, kv::Method::lease_grant, grant(77, 30));
+  cluster.run(Duration::milliseconds(100));
+  std::vector<Envelope> calls;
+  cluster.loses = [&](const Envelope& envelope) {
+    if (holds_alternative<LeaderCall>(envelope.message)) calls.push_back(envelope);
+    return holds_alternative<LeaderCall>(envelope.message);
+  };
+  const auto deliver_late = [&] {
+    cluster.run(Duration::milliseconds(3'500));
+    cluster.post(cluster.leader(), std::exchange(calls, {}).front());
+    cluster.run(Duration::milliseconds(100));
+  };
+  etcdserverpb::LeaseTimeToLiveRequest question;
+  question.set_id(77);
+  cluster.ask(follower, 2, kv::Method::lease_time_to_live, encoded(question));
+  deliver_late();
+  CHECK(cluster.answer<etcdserverpb::LeaseTimeToLiveResponse>(follower, 2).value().ttl() == 26);
+  cluster.post(follower, StreamOpened{.id = RequestId(3), .method = kv::Method::lease_keep_alive});
+  cluster.post(follower, StreamRequest{RequestId(3), kv::encode_keep_alive(LeaseId(77))});
+  deliver_late();
+  CHECK(cluster.at(follower).received<etcdserverpb::LeaseKeepAliveResponse>(RequestId(3)).at(0).ttl() == 27);
+}
+
 Bytes move_to(std::uint64_t target) {
   etcdserverpb::MoveLeaderRequest request;
   request.set_targetid(target);

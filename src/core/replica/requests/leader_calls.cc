@@ -25,10 +25,9 @@ Bytes without_keys(BytesView time_to_live) {
   return kv::build_message([&](auto& out) { out.varint(proto::LeaseTimeToLiveRequest::ID, request.id); });
 }
 
-/// A client counts a time to live from its receipt. None if nothing remains of it.
+/// A client counts the time to live of a renewal from its receipt. None if nothing remains of it.
 std::optional<Bytes> shortened(const Bytes& response, Duration waited) {
   constexpr auto field = proto::LeaseKeepAliveResponse::TTL;
-  static_assert(std::uint32_t{field} == std::uint32_t{proto::LeaseTimeToLiveResponse::TTL});
   std::int64_t seconds = 0;
   if (!kv::read_fields(response.view(), kv::field(field, seconds)) || seconds <= 0) return response;
   seconds -= waited.milliseconds() / 1'000;
@@ -83,8 +82,10 @@ void LeaderCalls::send(Instant now, Effects& effects) {
 
 void LeaderCalls::on_reply(Instant now, const LeaderReply& reply, Effects& effects) {
   if (const auto late = repeated_.extract(reply.id); late && reply.ok && reply.term == state_.raft.term()) {
-    if (const auto response = shortened(reply.message, now - late.mapped().asked_at))
-      respond(late.mapped(), *response, effects);
+    const Call& call = late.mapped();
+    const bool is_renewal = call.method == kv::Method::lease_keep_alive;
+    if (const auto response = is_renewal ? shortened(reply.message, now - call.asked_at) : reply.message)
+      respond(call, *response, effects);
   }
   const auto found = sent_.find(reply.id);
   if (found == sent_.end()) return;
