@@ -108,7 +108,8 @@ void Replica::end_turn(Instant now, Effects& effects) {
   state_.expire_tokens(now);
   parts_.compactions.run(now, effects);
   charge_memory();
-  // Keep-alives that have waited for a lease checkpoint go first. On a slow log, the next checkpoint is already due.
+  // What has waited for a lease checkpoint goes first. On a slow log, the next checkpoint is already due.
+  parts_.comparison.run_baseline(now, effects);
   parts_.leases.answer_keep_alives(now, effects);
   parts_.leases.count_down(now);
   parts_.replacements.run(now, effects);

@@ -101,6 +101,31 @@ TEST_CASE("converted members take the users of their leader before they compare 
   }
 }
 
+TEST_CASE("a converted member gets its baseline although a lease checkpoint is always due") {
+  Config config = often(3);
+  config.limits.lease_checkpoint_ms = 1'000;
+  config.limits.lease_checkpoints_a_step = 1;
+  Cluster cluster(3, config);
+  cluster.begin();
+  const std::uint64_t leader = cluster.leader();
+  const std::uint64_t follower = cluster.follower();
+  for (int id = 1; id <= 20; ++id) cluster.ask(leader, 1'000 + id, kv::Method::lease_grant, grant(id, 3'600));
+  cluster.run(Duration::seconds(1));
+  const auto applied = [&] { return cluster.at(leader).replica.status().applied_index; };
+  const auto write_slowly = [&] {
+    for (int write = 0; write < 10; ++write) {
+      cluster.hung = {1, 2, 3};
+      cluster.run(Duration::milliseconds(300));
+      cluster.hung.clear();
+      cluster.run_until([&, before = applied()] { return applied() > before; });
+    }
+  };
+  write_slowly();
+  convert(cluster, follower);
+  write_slowly();
+  CHECK_FALSE(cluster.at(follower).replica.members().is_provisional());
+}
+
 TEST_CASE("a member that lost one put gets the alarm CORRUPT within one interval of hash points") {
   Cluster cluster(3, often());
   cluster.begin();

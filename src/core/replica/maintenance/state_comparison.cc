@@ -70,7 +70,6 @@ void StateComparison::report() {
 void StateComparison::run(Instant now, Effects& effects) {
   mark_point(now);
   if (!state_.is_leader()) hashes_.clear();
-  baseline_.run(now, effects);
   initial_.run(now, own_, effects);
   outvote_.run(now, own_, effects);
   if (may_serve()) report();

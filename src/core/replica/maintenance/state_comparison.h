@@ -37,6 +37,7 @@ class StateComparison {
   void hash_state(LogIndex index);
   /// Takes another member's hash, or answers its question.
   void on_hash(MemberId from, const StateHash& hash);
+  void run_baseline(Instant now, Effects& effects) { baseline_.run(now, effects); }
   void on_baseline(Instant now, BytesView rows, Effects& effects) { baseline_.take(now, rows, effects); }
   /// Marks the next point, reports this member's hash, and raises alarms.
   void run(Instant now, Effects& effects);
