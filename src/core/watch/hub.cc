@@ -41,12 +41,15 @@ void Hub::close(RequestId id) {
 }
 
 void Hub::free_orphans() {
-  for (; freed_ < limits_.watchers_freed_a_step || is_before_0_8_; ++freed_) {
-    Watcher* const orphan = watchers_.orphan();
-    if (orphan == nullptr) return;
-    if (orphan->batch != Batch::empty) touched_.erase(orphan);
-    watchers_.erase(*orphan);
-  }
+  while ((freed_ < limits_.watchers_freed_a_step || is_before_0_8_) && free_orphan()) ++freed_;
+}
+
+bool Hub::free_orphan() {
+  Watcher* const orphan = watchers_.orphan();
+  if (orphan == nullptr) return false;
+  if (orphan->batch != Batch::empty) touched_.erase(orphan);
+  watchers_.erase(*orphan);
+  return true;
 }
 
 void Hub::drained(RequestId id, std::uint64_t bytes) {
@@ -121,7 +124,8 @@ void Hub::create(Stream& stream, const CreateRequest& request, const mvcc::Store
   if (request.watch_id != 0 && stream.watchers.contains(request.watch_id)) return refuse(duplicate_id);
   // A few watchers of huge keys must not take the room of millions of others.
   const std::uint64_t bytes_max = memory_.budget(Use::watchers) / (watcher->held_bytes() > 65'536 ? 16 : 1);
-  if (watchers_.held_bytes() + watcher->held_bytes() > bytes_max) {
+  while (watchers_.held_bytes() + watcher->held_bytes() > bytes_max) {
+    if (free_orphan()) continue;
     ++refusals_;
     return refuse("metastore: too many watchers, or too long keys (" + flag_of(memory_.limit(Use::watchers)) + ")");
   }

@@ -147,6 +147,8 @@ class Hub {
   void create(Stream& stream, const CreateRequest& request, const mvcc::Store& store, const kv::Header& header,
               Instant now, std::vector<Response>& out);
   void free_orphans();
+  /// False if there is none.
+  bool free_orphan();
   /// Fills `slice_` with whole revisions from `begin` on, and returns the last of them. It ends before a large one.
   Revision cut_slice(const mvcc::Store& store, Revision begin);
   void offer(const mvcc::Store& store, mvcc::Record record);

@@ -53,6 +53,17 @@ TEST_CASE("the memory of all watchers is limited, and a removed watcher frees it
   driver.hub.check_invariants();
 }
 
+TEST_CASE("the watchers of closed streams yield their memory to new ones at once") {
+  Driver driver({.watchers_bytes_max = 2'600, .watchers_freed_a_step = 1});
+  for (const RequestId id : {stream, RequestId(2), RequestId(3)}) {
+    driver.hub.open(id);
+    for (int i = 0; i < 11; ++i) driver.watch({.key = "a"}, id);
+    CHECK(driver.hub.watchers().streams().at(id).watchers.size() == 10);
+    driver.hub.close(id);
+  }
+  driver.hub.check_invariants();
+}
+
 TEST_CASE("a watch from an old revision gets the history first, then new events") {
   Driver driver;
   driver.put("a");
