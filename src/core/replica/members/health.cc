@@ -249,6 +249,7 @@ void Health::track_leadership(Instant now) {
 
 void Health::track_service(Instant now) {
   if (serving_ && !is_fresh(now, serving_->at)) serving_.reset();
+  if (!publication_.serves()) served_since_ = now;
   while (peers_applied_.size() > 1 && !is_fresh(now, peers_applied_[1].first)) peers_applied_.pop_front();
   const bool has_applied = applied_ != state_.applied_index;
   applied_ = state_.applied_index;
@@ -286,8 +287,7 @@ void Health::direct_clients(Instant now, Effects& effects) {
     effects.send_away = is_away_ = false;
     const std::string reason = serving_ ? "it has caught up" : "no peer serves";
     effects.log_lines.push_back({LogLevel::info, "this member takes clients again", {{"reason", reason}}});
-  } else if (!is_away_ && serving_ && has_lasted(now, std::max(sick_since, served_since_)) && publication_.serves() &&
-             !state_.is_learner()) {
+  } else if (!is_away_ && serving_ && has_lasted(now, std::max(sick_since, served_since_)) && !state_.is_learner()) {
     effects.send_away = is_away_ = true;
     ++state_.counts.send_aways;
     effects.away_cause = !state_.has_leader()          ? AwayCause::no_leader

@@ -136,6 +136,7 @@ class Health {
   Instant synced_at_;
 
   std::optional<PeerReported> serving_;  ///< The last report of a peer that serves, until it expires.
+  /// Since then a peer serves, and this member is ready.
   Instant served_since_ = Instant::never();
   std::deque<std::pair<Instant, LogIndex>> peers_applied_;  ///< From the recent reports of peers that serve.
   LogIndex applied_;

@@ -159,6 +159,24 @@ TEST_CASE("only a second lost write sends clients away, until a probe passes") {
   }
 }
 
+TEST_CASE_FIXTURE(ReportingCluster, "trouble from before a member was ready does not send its first clients away") {
+  crash(sick);
+  restart(sick);
+  block_follower();
+  bool confirms_reads = false;
+  loses = [&, is_large = loses](const Envelope& envelope) {
+    return is_large(envelope) || (!confirms_reads && holds_alternative<raft::ReadIndexReply>(envelope.message));
+  };
+  pass(10);
+  write(sick, 5'000);
+  pass(10);
+  confirms_reads = true;
+  pass(4);
+  CHECK_FALSE(is_away());
+  pass(4);
+  CHECK(is_away());
+}
+
 TEST_CASE("a leader steps down for blocked links only if the idle disks of its followers work") {
   for (const bool do_disks_work : {true, false}) {
     ReportingCluster cluster;
