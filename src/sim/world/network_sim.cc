@@ -66,6 +66,9 @@ class NetworkSim::End {
   bool is_way_open() const {
     return network_.is_open(other().site(), site()) && incoming_.front().bytes.size() <= impairment().packet_bytes_max;
   }
+  /// Whether a write waits for a side that has closed. Its system answers with a reset, which no pause holds back.
+  bool is_reset() const;
+  bool is_held_back() const { return is_paused_ && !is_reset(); }
   void push(Piece piece);
   void deliver_soon();
   void deliver();
@@ -280,6 +283,7 @@ void NetworkSim::End::detach() {
   connection_ = nullptr;
   user_ = nullptr;
   link_.say_goodbye(site(), other());
+  if (other().is_reset()) other().deliver_soon();
   link_.detached();
 }
 
@@ -295,6 +299,7 @@ void NetworkSim::End::write(std::string bytes) {
     rest.remove_prefix(count);
   }
   if (other().incoming_bytes_ <= link_.faults.window_bytes) drain_soon();
+  if (is_reset()) deliver_soon();
 }
 
 bool NetworkSim::End::lend(port::Borrower& borrower, Rope& bytes) {
@@ -365,7 +370,7 @@ void NetworkSim::End::resume() {
 }
 
 void NetworkSim::End::deliver_soon() {
-  if (user_ == nullptr || is_paused_ || is_told_end_ || incoming_.empty() || is_frozen()) return;
+  if (user_ == nullptr || is_held_back() || is_told_end_ || incoming_.empty() || is_frozen()) return;
   if (!is_way_open()) {
     ++link_.counts.held;
     return;
@@ -374,11 +379,13 @@ void NetworkSim::End::deliver_soon() {
 }
 
 void NetworkSim::End::deliver() {
-  if (user_ == nullptr || is_paused_ || borrower_ != nullptr || is_frozen()) return;
+  if (user_ == nullptr || is_held_back() || borrower_ != nullptr || is_frozen()) return;
   if (!is_way_open()) {
     ++link_.counts.held;
     return;
   }
+  for (; is_paused_ && !incoming_.front().is_end; incoming_.pop_front())
+    incoming_bytes_ -= incoming_.front().bytes.size();
   const Piece piece = std::move(incoming_.front());
   incoming_.pop_front();
   incoming_bytes_ -= piece.bytes.size();
@@ -408,6 +415,10 @@ void NetworkSim::End::thaw() {
 
 bool NetworkSim::End::is_frozen() const {
   return network_.frozen_.contains(this == &link_.near ? link_.near_site : link_.far_process);
+}
+
+bool NetworkSim::End::is_reset() const {
+  return is_end_coming_ && !other().is_attached() && other().incoming_bytes_ > link_.faults.window_bytes;
 }
 
 NetworkSim::End& NetworkSim::End::other() const { return this == &link_.near ? link_.far : link_.near; }

@@ -422,6 +422,25 @@ TEST_CASE("a process that dies closes its connections; a machine without power s
   CHECK(late.failure == port::ConnectError::Kind::refused);
 }
 
+TEST_CASE("a write that waits ends a paused connection when the other side goes") {
+  for (const bool writes_first : {true, false}) {
+    TwoMachines machines(5);
+    machines.connect();
+    machines.asker.connection->pause_reading(true);
+    machines.transport.connection->pause_reading(true);
+    machines.transport.connection->write("unread");
+    const std::string more_than_a_window(chopping.window_bytes + 1, 'x');
+    if (writes_first) machines.asker.connection->write(more_than_a_window);
+    machines.transport.connection.reset();
+    machines.settle();
+    CHECK(machines.caller.closed == (writes_first ? 1 : 0));
+    if (!writes_first) machines.asker.connection->write(more_than_a_window);
+    machines.settle();
+    CHECK(machines.caller.closed == 1);
+    CHECK(machines.caller.got.empty());
+  }
+}
+
 TEST_CASE("a canceled connection attempt reports nothing, and the other side sees the connection end") {
   World world;
   NetworkSim network(world, Prng(6, "network"), chopping);
