@@ -97,18 +97,20 @@ RunningMember ServiceObserver::running_member() const {
     return peer.id == raft.transferee() &&
            (peer.match_index < raft.compacted_index() || raft.mark_at(peer.match_index).term < raft.term());
   });
+  // A new connection counts as a delay only at the member's next turn.
+  const net::PeerCounts& counts = subject_.member->peer_link().counts();
+  const bool has_just_connected = counts.connections != connections_;
   RunningMember member{.id = subject_.id,
                        .serves = is_serving(subject_.replica().status()),
-                       .is_able = !is_slow && !is_installing_ && !is_waiting};
+                       .is_able = !is_slow && !is_installing_ && !is_waiting && !has_just_connected};
   member.leader = raft.leader();
   member.is_connected_to_leader = subject_.member->peer_link().is_connected(raft.leader());
   member.hands_over_to = raft.transferee();
   member.voters = raft.conf_state().voters;
   member.applied_index = subject_.replica().status().applied_index;
   member.last_index = raft.last_index();
-  const net::PeerCounts& counts = subject_.member->peer_link().counts();
-  member.is_settled = counts.connections == connections_ && counts.messages_overflowed == overflowed_ &&
-                      !subject_.replica().is_memory_full();
+  member.is_settled =
+      !has_just_connected && counts.messages_overflowed == overflowed_ && !subject_.replica().is_memory_full();
   for (const raft::PeerStatus& peer : peers) member.followers.insert(peer.id);
   member.probes = std::ranges::any_of(peers, &raft::PeerStatus::is_probed);
   return member;
