@@ -56,9 +56,7 @@ void Upkeep::run() {
     slice_.erases = std::exchange(erases_, {});
     slice_.erased = 0;
   }
-  // Later transactions rewrite the list of the pages that this one frees, until those are used up. So a slice erases
-  // little.
-  slice_.erased_bytes_max = std::max(4 * limits_.upkeep_slice_bytes, 2 * std::exchange(checkpointed_bytes_, 0));
+  slice_.erased_bytes_max = std::max(erased_bytes_a_slice(limits_), 2 * std::exchange(checkpointed_bytes_, 0));
   slice_.defragments = defragments_at_ && erases_done_ >= *defragments_at_;
   slice_.yielded_bytes = yielded_bytes_;
   erased_before_ = slice_.erased;

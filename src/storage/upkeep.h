@@ -13,6 +13,10 @@
 
 namespace metastore::storage {
 
+/// What a slice erases on an idle member. It is little, because later transactions rewrite the list of the pages that
+/// the slice frees, until those are used up.
+inline std::uint64_t erased_bytes_a_slice(const Limits& limits) { return 4 * limits.upkeep_slice_bytes; }
+
 /// Must outlive the worker's last job.
 class Upkeep final : private port::Task {
  public:

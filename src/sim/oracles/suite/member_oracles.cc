@@ -8,6 +8,7 @@
 #include "core/replica/stored/root_set_up.h"
 #include "sim/oracles/kv/plain_hash.h"
 #include "sim/transport/wire.h"
+#include "storage/upkeep.h"
 #include "storage/wal_segment.h"
 
 namespace metastore::sim {
@@ -46,13 +47,12 @@ Duration time_to_erase(const Subject& subject) {
   if (checkpointer == nullptr || !checkpointer->jobs().engine->read(Table::records, sum)) return {};
   const Limits& limits = subject.replica().config().limits;
   const Duration rest = Duration::microseconds(static_cast<std::int64_t>(limits.upkeep_rest_us));
-  const std::uint64_t slice_bytes = 4 * limits.upkeep_slice_bytes;  // As in Upkeep::run.
-  return (subject.plan.disk.work_max + rest) * static_cast<std::int64_t>(sum.bytes / slice_bytes);
+  const std::uint64_t slices = sum.bytes / storage::erased_bytes_a_slice(limits);
+  return (subject.plan.disk.work_max + rest) * static_cast<std::int64_t>(slices);
 }
 
 /// A physical compaction responds once it has freed the history, in steps with the configured pause between them.
 Duration time_to_free(const Subject& subject, const ClientRequest& request) {
-  if (request.method == kv::Method::defragment) return time_to_erase(subject);
   kv::CompactionRequest compaction;
   if (request.method != kv::Method::compact || !kv::read(request.message.view(), compaction) || !compaction.physical)
     return {};
@@ -123,8 +123,11 @@ void MemberOracles::on_input(const Input& input, BytesView encoded) {
   if (leadership_) leadership_->on_input(input, allegiance());
   if (excuses_) excuses_->on_input(input);
   if (const auto* request = get_if<ClientRequest>(&input.event)) {
-    const Instant deadline =
-        request->deadline != Instant::never() ? request->deadline : input.now + time_to_free(subject_, *request);
+    Instant deadline = request->deadline;
+    if (deadline == Instant::never()) {
+      const bool defragments = request->method == kv::Method::defragment;
+      deadline = input.now + (defragments ? time_to_erase(subject_) : time_to_free(subject_, *request));
+    }
     oracles_.take(oracles_.replies_of(subject_.id).on_request(input.now, request->id, deadline));
     recipe_steps_.on_request(*request, subject_.world.now());
     hear_of_change(*request, input.now);
