@@ -152,7 +152,8 @@ void become_follower(State& state, Term term, MemberId leader, Output& out) {
 void on_election_deadline(State& state, Output& out) {
   reset_election_deadline(state);
   if (!can_campaign(state, out)) return;
-  // A member that is heard but hears no one would otherwise interrupt each election of the others, for ever.
+  // Even with pre-vote off, a second attempt needs pre-votes. Without them, a member that is heard but hears no one
+  // would interrupt each election of the others, for ever.
   const bool needs_pre_votes = state.config.pre_vote || state.role != Role::follower;
   if (needs_pre_votes && !state.is_only_voter()) {
     log_line(out, LogLevel::info, "timeout -> ask for pre-votes",

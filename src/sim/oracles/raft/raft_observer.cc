@@ -105,7 +105,7 @@ void RaftObserver::check_elections(const ReplicaStatus& status, const Effects& e
       subject_.verdict.take(elections.on_vote(now, self, asked->term, self));
     const auto* vote = get_if<raft::VoteReply>(&envelope.message);
     if (vote == nullptr || !vote->granted || vote->pre_vote) continue;
-    // On another disk it can hear a clone. Its vote reaches no one, because the original does not admit it.
+    // A member on a wrong disk can hear a clone of a peer. The real peer does not admit it, so its vote reaches no one.
     if (!subject_.is_on_own_disk && subject_.member->peer_link().answering(envelope.to) == nullptr) continue;
     subject_.verdict.take(elections.on_vote(now, self, vote->campaign_term, envelope.to));
   }
