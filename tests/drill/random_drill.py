@@ -71,7 +71,8 @@ class Run:
                 return
             began = self.now()
             step.fault.run(self.site, step)
-            whose = "" if step.libraries == LIBRARIES else ": " + ", ".join(step.libraries)
+            hit = step.picked if step.libraries == LIBRARIES else step.libraries
+            whose = ": " + ", ".join(hit) if hit else ""
             print(f"  {began:5.1f} to {self.now():5.1f} s  {step.fault.name}{whose}", flush=True)
             for library in self.schedule.cut_off_by(step):
                 self.outages[library].append((began, self.now()))

@@ -37,9 +37,13 @@ class Step:
     seconds: float
     number: int  # Picks members and sizes.
     libraries: list[str]  # Those that it concerns.
+    picked: list[str] = dataclasses.field(default_factory=list)  # The names of the members that it has hit.
 
-    def pick(self, members: list[Server], offset: int = 0) -> Server:
-        return members[(self.number + offset) % len(members)]
+    def pick(self, members: list[Server]) -> Server:
+        """Each call picks the next member."""
+        member = members[(self.number + len(self.picked)) % len(members)]
+        self.picked.append(member.name)
+        return member
 
 
 def kill(site: RandomSite, step: Step) -> None:
@@ -55,7 +59,7 @@ def pause(site: RandomSite, step: Step) -> None:
 
 
 def hang_leader(site: RandomSite, step: Step) -> None:
-    with site.leader().slow_syncs(600):
+    with step.pick([site.leader()]).slow_syncs(600):
         time.sleep(step.seconds)
 
 
@@ -75,9 +79,9 @@ def procedure(name: str, run: Callable[[Deployment], object], seconds: int) -> F
     return Fault(name, lambda site, _: run(site), (seconds, seconds))
 
 
-def between_members(name: str, begin: Callable[[RandomSite, Server, Server], None]) -> Fault:
+def between_members(name: str, begin: Callable[..., None], members: int = 1) -> Fault:
     def run(site: RandomSite, step: Step) -> None:
-        begin(site, step.pick(site.members), step.pick(site.members, 1))
+        begin(site, *(step.pick(site.members) for _ in range(members)))
         time.sleep(step.seconds)
         site.network.heal()
 
@@ -119,10 +123,10 @@ MEMBERS = [
     procedure("backup", procedures.back_up, 1),
 ]
 PEER_LINKS = [
-    between_members("slow links", lambda site, one, _: site.network.delays.update({one.name: 0.3})),
-    between_members("wrong MTU", lambda site, one, _: site.network.dropping.add(one.name)),
-    between_members("one link is cut", lambda site, one, other: site.network.cut(one, other)),
-    between_members("a member is cut off", lambda site, one, _: site.network.isolate(one)),
+    between_members("slow links", lambda site, one: site.network.delays.update({one.name: 0.3})),
+    between_members("wrong MTU", lambda site, one: site.network.dropping.add(one.name)),
+    between_members("one link is cut", lambda site, one, other: site.network.cut(one, other), 2),
+    between_members("a member is cut off", lambda site, one: site.network.isolate(one)),
 ]
 CLIENT_LINKS = [Fault("client links stall", stall_links, (1, 10)), Fault("client links break", break_links, (1, 20), 2)]
 LOADS = [
