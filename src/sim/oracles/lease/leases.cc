@@ -331,6 +331,11 @@ class LeaseCheck {
         });
     // A new leader has given the lease its full time again, and more.
     if (earliest == Instant() || is_renewal_open || last_renewal(operation.returned) > renewal_asked) return;
+    for (const KeepAlive* asked : story.keep_alives) {
+      if (asked->returned > operation.invoked) continue;
+      if (asked->returned - asked->asked + terms_.drift(terms_.repeats_after) >= terms_.repeats_after)
+        renewed = std::max(renewed, std::min(asked->returned + terms_.underway, operation.invoked));
+    }
     const Duration since = operation.invoked - renewed;
     if (reply.remaining_seconds > floor_seconds(Duration::seconds(ttl_seconds) - since + terms_.drift(since))) {
       fail(operation.returned, id, "more time is left than it was given: " + describe(operation));

@@ -41,9 +41,9 @@ class Story {
   Story& grant(std::int64_t asked, std::int64_t ttl, std::int64_t granted, std::int64_t id = lease) {
     return done(asked, asked + 1, Grant{lease, ttl}, {0, GrantReply{id, granted}});
   }
-  Story& kept(std::int64_t asked, std::int64_t ttl) {
+  Story& kept(std::int64_t asked, std::int64_t ttl, std::int64_t took = 1) {
     KeepAlive& keep_alive = history_.begin_keep_alive(lease, member_, at(asked));
-    keep_alive.returned = at(asked + 1);
+    keep_alive.returned = at(asked + took);
     keep_alive.ttl_seconds = ttl;
     return *this;
   }
@@ -215,6 +215,20 @@ TEST_CASE(
   CHECK(Story().grant(1, 3, 3).counted(5).time(10, -2, 3).verdict() == "");
   CHECK(Story().grant(1, 3, 3).counted(5).time(11, -3, 3).verdict() ==
         "lease 7: it had a time to live at 12.000000s, but it had to end by 10.000000s");
+}
+
+TEST_CASE("lease/expires-on-time lets only a repeated keep-alive renew its lease after the answer") {
+  LeaseTerms of_several = terms;
+  of_several.is_alone = false;
+  of_several.repeats_after = Duration::seconds(2);
+  of_several.underway = Duration::seconds(5);
+  const auto verdict = [&](std::int64_t took, std::int64_t left) {
+    return Story(of_several).grant(1, 60, 60).kept(10 - took, 60, took).time(20, left, 60).verdict();
+  };
+  CHECK(verdict(1, 50) == "");
+  CHECK(verdict(1, 51) == "lease 7: more time is left than it was given:");
+  CHECK(verdict(2, 55) == "");
+  CHECK(verdict(2, 56) == "lease 7: more time is left than it was given:");
 }
 
 TEST_CASE("lease/expires-on-time rejects a time to live that does not count down from the promised time") {

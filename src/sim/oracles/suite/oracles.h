@@ -50,7 +50,9 @@ inline LeaseTerms lease_terms(const Plan& plan) {
           .slack_at_least = plan.election_timeout * 10 + (plan.disk.work_max + plan.disk.stall) * 20 +
                             Duration::seconds(5) + underway,
           // Each request may need a log write and a round trip to a peer of its own.
-          .slack_a_request = plan.disk.work_max + plan.disk.stall + round_trip};
+          .slack_a_request = plan.disk.work_max + plan.disk.stall + round_trip,
+          .repeats_after = plan.election_timeout,
+          .underway = underway};
 }
 
 /// ServiceTerms explains each of these bounds.
