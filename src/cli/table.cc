@@ -293,6 +293,7 @@ constexpr CommandRow commands[] = {
      "run. Flags without a command mean 'run'. 'PROGRAM help COMMAND' describes a command.",
      "PROGRAM --seed 1", {version}},
     {simulator, "run", "", needs_one_run, "Run one simulation.",
+     "A terminal gets a summary; a pipe or a file gets all settings instead.\n"
      "The last lines say PASS, FAIL or UNDECIDED, and how to reproduce a failure.\n"
      "Exit status: 0 if the run passed, 1 if not, 2 for a bad command line.",
      "PROGRAM run --seed 5 --members 3 --trace --until 2", {one_run, drawing, run}},

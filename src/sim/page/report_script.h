@@ -38,12 +38,17 @@ pre { white-space: pre-wrap; overflow-wrap: anywhere; }
 <main><div id="scroller"><canvas id="canvas"></canvas><div id="length"></div></div>
 <aside><div id="panels"></div><h4>At this moment</h4><div id="now"></div>
 <details open><summary>Legend</summary>
-Time runs to the right. A member is <b style="color: #1a7f37">green</b> while it leads, blue while it follows, and gray
-while it is down. A line between members is a message.
-Marks show <b>faults</b>, <b style="color: #8250df">disk writes</b>, <b style="color: #0969da">calls</b>,
+Time runs to the right, in evenly spaced <i>moments</i>: the events that have something to show. The chosen one is
+yellow, and a dashed line marks a long pause.
+A member is <b style="color: #1a7f37">green</b> while it leads, blue while it follows, and gray
+while it is down. A line between members is a message; a dashed one is lost.
+Marks show <b>boots and faults</b>, <b style="color: #1a7f37">changes of state</b>, <b style="color: #57606a">notes</b>,
+<b style="color: #8250df">disk writes</b>, <b style="color: #0969da">calls</b>,
 <b style="color: #0e7c86">watch events</b>, <b style="color: #9a6700">changes of the network</b> and
-<b style="color: #d1001f">violations</b>. <code>184^16</code> is log entry 184 of term 16.
+<b style="color: #d1001f">violations</b>. <code>184^16</code> is log entry 184 of term 16, and
+<code>leader=0</code> means none.
 The <i>surveyor</i> is a client that reads each revision that no response has reported. A <i>keeper</i> renews leases.
+Locks and checks have clients and watchers of their own.
 </details>
 <details open><summary>Elections, faults and violations</summary><div id="landmarks"></div></details>
 <details><summary id="about">The plan</summary><pre id="plan"></pre></details></aside></main>
@@ -166,7 +171,7 @@ function paintOverview() {
   ink.clearRect(0, 0, overview.width, overview.height);
   ink.font = '11px system-ui';
   ink.textAlign = 'left';
-  const signs = {0: ['\u25b2', '#0b4f1f', 'election'], 1: ['\u00d7', colors[1], 'crash or fault'],
+  const signs = {0: ['\u25b2', '#0b4f1f', 'election'], 1: ['\u00d7', colors[1], 'boot or fault'],
                  6: ['\u25a0', colors[6], 'network'], 8: ['\u25cf', colors[8], 'violation']};
   const legend = [...Object.values(signs), ...data.origin ? [['\u25ac', colors[9], 'frozen']] : [],
                   ...model.cuts.length ? [['\u2592', '#57606a', 'left out']] : []];
