@@ -371,6 +371,26 @@ TEST_CASE("while the replica has many requests, a connection that sends much is 
   CHECK(successes(client) == 31);
 }
 
+TEST_CASE("a connection that sends much is read all the same while its answers wait for a window") {
+  SmallMember member;
+  TestClient& writer = member.client();
+  for (int i = 0; i < 26; ++i) {
+    writer.http2.call(put, filler(20'000), std::nullopt);
+    member.send(writer);
+  }
+  member.inbox.requests.clear();
+  FakeSocket& socket = member.connect();
+  FrameWriter write;
+  member.exchange(socket, FrameWriter::preface() + FrameWriter::settings({{4, 1'000}}) + write.call(1, range, "a"));
+  member.exchange(socket, write.call(3, put, std::string(10'000, 'x')));
+  REQUIRE(member.inbox.requests.size() == 1);
+  // The requests of the writer may need the memory of this answer.
+  member.answer_all(50'000);
+  member.settle();
+  member.exchange(socket, FrameWriter::window_update(1, 50'000));
+  CHECK(member.held(Pool::answers) < 1'000);
+}
+
 TEST_CASE("probes are answered at the limit of connections, and make room for each other") {
   TestMember member({.limits = {.connections_max = 1, .probe_connections_max = 2}});
   member.connect();

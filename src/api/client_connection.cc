@@ -218,6 +218,8 @@ std::uint64_t ClientConnection::flush(std::uint64_t bytes_max) {
     bytes_max = std::min(bytes_max, write_bytes_max());
     Rope out;
     writes_replies_ = visit([&](auto& protocol) { return protocol.write_to(out, bytes_max); }, protocol_);
+    waits_for_window_ =
+        out.empty() && visit([](const auto& protocol) { return protocol.unsent_reply_bytes() > 0; }, protocol_);
     if (!out.empty()) {
       is_writing_ = true;
       written_bytes = written_bytes_ = out.size();

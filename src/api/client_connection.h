@@ -84,6 +84,8 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   bool has_unread() const;
   /// Whether its unread bytes must stay until the socket has taken the current write.
   bool waits_for_drain() const { return is_writing_ && is_backed_up(); }
+  /// Whether the last flush could send nothing of its answers, because the client's window is used up.
+  bool waits_for_window() const { return waits_for_window_; }
   std::uint64_t unread_bytes() const { return unread_.size(); }
 
   /// Writes up to `bytes_max`, and returns how much that was. To be called once a turn, if anything happened.
@@ -198,7 +200,8 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   StallTimer taking_;            ///< Of answers.
   StallTimer sending_;           ///< Of unfinished requests.
   bool writes_replies_ = false;  ///< The write under way contains replies.
-  bool is_writing_ = false;      ///< Until the socket has taken the write, and its queue is short enough for the next.
+  bool waits_for_window_ = false;
+  bool is_writing_ = false;  ///< Until the socket has taken the write, and its queue is short enough for the next.
   bool is_reading_paused_ = false;
   bool is_closing_ = false;  ///< Our side is shut down, the client's is not.
   bool is_gone_ = false;

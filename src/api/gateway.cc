@@ -106,6 +106,8 @@ void Gateway::report_memory() {
 
 bool Gateway::must_wait(ClientConnection& connection, std::uint64_t bytes) const {
   if (!budget_.is_replica_behind() || bytes <= light_read_bytes) return false;
+  // The replica may need the memory of its answers to catch up, and the window's update is behind these bytes.
+  if (connection.waits_for_window()) return false;
   // Large requests wait by flow control, so that their connection can still be read.
   return connection.account().bytes(Pool::reserved) == 0 && !connection.account().waits_for(Pool::reserved);
 }
@@ -176,6 +178,9 @@ std::uint64_t Gateway::flush(ClientConnection& connection, std::uint64_t bytes_m
       --(connection.admission() == Admission::refused ? connections_refused_ : clients_);
     }
     connections_.erase(connection.number());
+  } else if (connection.is_parked && connection.waits_for_window() && std::erase(parked_, connection.number()) > 0) {
+    remaining_.push_back(connection.number());
+    loop_.run_soon(*this);
   }
   return written_bytes;
 }
