@@ -464,6 +464,28 @@ TEST_CASE("a late response of the leader shortens a renewal, but not the remaini
   CHECK(cluster.at(follower).received<etcdserverpb::LeaseKeepAliveResponse>(RequestId(3)).at(0).ttl() == 27);
 }
 
+TEST_CASE("a follower accepts a late response of a leader that it has lost meanwhile") {
+  Cluster cluster(3);
+  cluster.begin();
+  const std::uint64_t follower = cluster.follower();
+  cluster.ask(follower, 1, kv::Method::lease_grant, grant(77, 30));
+  cluster.run(Duration::milliseconds(600));
+  std::vector<Envelope> delayed;
+  cluster.loses = [&](const Envelope& envelope) {
+    if (envelope.to == MemberId(follower) && holds_alternative<LeaderReply>(envelope.message))
+      delayed.push_back(envelope);
+    return envelope.to == MemberId(follower);
+  };
+  cluster.run(Duration::milliseconds(700));
+  cluster.post(follower, StreamOpened{.id = RequestId(2), .method = kv::Method::lease_keep_alive});
+  cluster.post(follower, StreamRequest{RequestId(2), kv::encode_keep_alive(LeaseId(77))});
+  cluster.run(Duration::milliseconds(3'500));
+  REQUIRE(cluster.at(follower).replica.status().leader == MemberId());
+  cluster.post(follower, delayed.at(0));
+  cluster.run(Duration::milliseconds(100));
+  CHECK(cluster.at(follower).received<etcdserverpb::LeaseKeepAliveResponse>(RequestId(2)).at(0).ttl() == 27);
+}
+
 Bytes move_to(std::uint64_t target) {
   etcdserverpb::MoveLeaderRequest request;
   request.set_targetid(target);

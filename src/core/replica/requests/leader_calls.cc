@@ -45,12 +45,11 @@ void LeaderCalls::send(Instant now, Effects& effects) {
   if (!state_.is_leader()) newest_of_.clear();
   const std::pair leader(state_.raft.leader(), state_.raft.term());
   const bool is_other = std::exchange(asked_, leader) != leader;
-  if (is_other) repeated_.clear();
   while (!repeated_.empty() && !calls_.waiting.contains(repeated_.begin()->second.key))
     repeated_.erase(repeated_.begin());
   std::erase_if(sent_, [&](auto& call) {
     if (!is_other && now < call.second.asked_at + state_.config.election_timeout) return false;
-    if (!is_other) repeated_.insert(call);
+    repeated_.insert(call);
     unsent_.push_back(std::move(call.second));
     return true;
   });

@@ -60,7 +60,7 @@ class LeaderCalls {
   Calls& calls_;
   std::vector<Call> unsent_;
   std::map<std::uint64_t, Call> sent_;  ///< By id, which is the order of sending.
-  /// By their former ids. On a slow link, each response arrives after its call was repeated.
+  /// By their former ids. On a slow link, each response arrives after its call was repeated, or its leader lost.
   std::map<std::uint64_t, Call> repeated_;
   std::uint64_t last_call_;
   std::pair<MemberId, Term> asked_;  ///< The leader that received the last calls.

@@ -12,7 +12,8 @@ void LateRenewalOracle::on_input(const Input& input) {
   const auto asked = run_.asked_at.extract(reply->id);
   const auto renewed = asked ? decode_keep_alive(reply->message.view()) : std::nullopt;
   if (!renewed) return;
-  const bool is_late = asked.mapped() + subject_.replica().config().election_timeout <= run_.last_turn;
+  const bool is_late = asked.mapped() + subject_.replica().config().election_timeout <= run_.last_turn ||
+                       reply->id <= run_.asked_of_lost_leader;
   const std::int64_t waited = is_late ? (input.now - asked.mapped()).milliseconds() / 1'000 : 0;
   late_ += waited > 0;
   run_.allowed.emplace(renewed->lease, renewed->ttl_seconds - waited);
@@ -21,6 +22,8 @@ void LateRenewalOracle::on_input(const Input& input) {
 void LateRenewalOracle::on_turn(const ReplicaStatus& status, const Effects& effects) {
   run_.has_led |= status.is_leader;
   if (run_.has_led || subject_.plan.origin != nullptr) return;
+  if (std::exchange(run_.leader, status.leader) != status.leader && !run_.asked_at.empty())
+    run_.asked_of_lost_leader = run_.asked_at.rbegin()->first;
   constexpr kv::Method keep_alive = kv::Method::lease_keep_alive;
   for (const Envelope& envelope : effects.messages) {
     const auto* call = get_if<LeaderCall>(&envelope.message);

@@ -1,5 +1,6 @@
 // lease/expires-on-time at a follower: if the leader's response to a keep-alive takes longer than an election timeout,
-// the client's TTL is shorter by the whole seconds of that wait (etcd: Leases).
+// or outlasts the contact with that leader, the client's TTL is shorter by the whole seconds of that wait (etcd:
+// Leases).
 #ifndef METASTORE_SIM_ORACLES_LEASE_LATE_RENEWALS_H_
 #define METASTORE_SIM_ORACLES_LEASE_LATE_RENEWALS_H_
 
@@ -25,7 +26,9 @@ class LateRenewalOracle {
     std::map<std::uint64_t, Instant> asked_at;                     ///< By the id of the call to the leader.
     std::multiset<std::pair<std::int64_t, std::int64_t>> allowed;  ///< A lease and a TTL for each of its responses.
     Instant last_turn;
-    bool has_led = false;  ///< Then it may still hold responses of its own.
+    MemberId leader;
+    std::uint64_t asked_of_lost_leader = 0;  ///< The newest such call.
+    bool has_led = false;                    ///< Then it may still hold responses of its own.
   };
 
   const Subject& subject_;
