@@ -247,7 +247,8 @@ void Repairs::see_verdict() {
   if (!std::ranges::includes(suspects_, alarmed)) return fail("a member of the majority gets the alarm");
   const bool has_stopped = victim().boots() > boots_ + (victim().is_down() ? 0 : 1);
   if (plan_.tuning.checks_at_start) {
-    if (victim().is_ready()) return fail("it serves in spite of the check at its start");
+    // Between two looks, it may have stopped and been replaced.
+    if (victim().is_ready() && victim().id() == victim_id_) return fail("it serves in spite of the check at its start");
     counts_.add(start_mark, has_stopped);
     if (has_stopped) end();
     return;
