@@ -115,6 +115,8 @@ struct Http2Client::Callbacks {
       client.goaway_reason_ = text_of(frame->goaway.opaque_data, frame->goaway.opaque_data_len);
     } else if (frame->hd.type == NGHTTP2_PING && (frame->hd.flags & NGHTTP2_FLAG_ACK) != 0) {
       client.is_pinging_ = false;
+    } else if (frame->hd.type == NGHTTP2_SETTINGS && (frame->hd.flags & NGHTTP2_FLAG_ACK) != 0) {
+      --client.unacknowledged_settings_;
     } else if (frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA) {
       client.may_ping_ = !client.is_pinging_;
       Call* call = client.find_call(frame->hd.stream_id);
@@ -237,6 +239,7 @@ void Http2Client::resume(StreamId stream) {
 void Http2Client::change_setting(http2::Setting setting, std::uint32_t value) {
   const nghttp2_settings_entry entry = {static_cast<std::int32_t>(setting), value};
   nghttp2_must(nghttp2_submit_settings(session_.get(), NGHTTP2_FLAG_NONE, &entry, 1));
+  ++unacknowledged_settings_;
 }
 
 void Http2Client::ping_after_data() {

@@ -82,6 +82,7 @@ class Http2Client {
   /// The call's result is code canceled. Requires: it is open.
   void cancel(StreamId stream, std::vector<CallResult>& results);
 
+  int unacknowledged_settings() const { return unacknowledged_settings_; }
   /// Requires, for all three: close() was not called.
   void change_setting(http2::Setting setting, std::uint32_t value);
   void ping();
@@ -120,6 +121,7 @@ class Http2Client {
   std::size_t calls_open_ = 0;
   std::vector<StreamMessage> received_;
   std::vector<Bytes> messages_;  ///< Scratch.
+  int unacknowledged_settings_ = 1;
   bool usable_ = true;
   bool is_pinging_ = false;
   bool may_ping_ = false;

@@ -67,7 +67,8 @@ void Http2Variety::vary(api::Metadata& headers) {
 
 bool Http2Variety::change_settings(api::Http2Client& client, bool are_windows_shut) {
   using enum http2::Setting;
-  if (!are_windows_shut && (is_healed_ || !happens(8))) return false;
+  // A member takes a thousand for a flood, as nghttp2 does.
+  if (!are_windows_shut && (is_healed_ || client.unacknowledged_settings() > 500 || !happens(8))) return false;
   ++settings_;
   const auto set = [&](http2::Setting setting, std::uint64_t value) {
     client.change_setting(setting, static_cast<std::uint32_t>(value));
