@@ -122,10 +122,12 @@ bool ServiceOracle::is_announced(Instant now, MemberId leader, std::vector<Runni
   }
   const View view = look(running);
   if (leaving) {
-    // A leader that hands over tells its target to campaign. A removed leader tells any voter.
+    // A leader that hands over tells its target to campaign, once it hears that the target has all entries. A removed
+    // leader tells any voter.
     const MemberId successor = leaving->hands_over_to;
     const auto can_be_told = [&](const RunningMember* member) {
-      return leaving->speaks_to.contains(member->id) && (successor == MemberId() || successor == member->id);
+      return leaving->speaks_to.contains(member->id) &&
+             (successor == MemberId() || (successor == member->id && member->speaks_to.contains(leader)));
     };
     const auto told = static_cast<std::size_t>(std::count_if(view.quorum.begin(), view.quorum.end(), can_be_told));
     if (!is_complete || !leaving->is_able || told < (successor == MemberId() ? leaving->voters.size() : 1))

@@ -121,6 +121,11 @@ TEST_CASE("the short timeout applies only if the others notice that the leader l
   };
   CHECK(patience_if(leaving(b)) == terms.announced());
   CHECK(patience_if(leaving(d)) == terms.silent());
+  const auto leaving_deaf = [&](auto& rest) {
+    leaving(b)(rest);
+    rest[0].speaks_to.erase(a);
+  };
+  CHECK(patience_if(leaving_deaf) == terms.silent());
   CHECK(patience_if(leaving(MemberId())) == terms.announced());
   ServiceOracle oracle(terms);
   oracle.on_message_fault(at(4000));
