@@ -91,14 +91,15 @@ std::optional<Finding> RecordingOracles::check_calls(std::span<const Input> inpu
     // A put may be held for one timeout, and wait for another.
     const Instant timeout =
         request->method == kv::Method::put ? input.now + replica_.config().request_timeout() * 2 : Instant::never();
-    due_.emplace(open_[request->id] = std::min(request->deadline, timeout), request->id);
+    const Open& call = open_[request->id] = {std::min(request->deadline, timeout), request->deadline};
+    due_.emplace(call.due, request->id);
   }
   if (std::string wrong = refusals_.on_turn(status, effects); !wrong.empty())
     return Finding{Oracle::no_needless_refusal, "", wrong};
   for (const explain::Dialogue::Line& line : dialogue_.lines()) {
     if (line.kind != explain::Dialogue::Line::Kind::answered && line.kind != explain::Dialogue::Line::Kind::left)
       continue;
-    if (const auto call = open_.extract(line.call->id)) due_.erase({call.mapped(), call.key()});
+    if (const auto call = open_.extract(line.call->id)) due_.erase({call.mapped().due, call.key()});
   }
   if (due_.empty() || effects.wake_at <= std::max(due_.begin()->first, inputs.back().now)) return std::nullopt;
   const RequestId late = due_.begin()->second;
@@ -106,6 +107,12 @@ std::optional<Finding> RecordingOracles::check_calls(std::span<const Input> inpu
   const auto waits_as = [&](mvcc::Holder::Kind kind) { return replica_.holds().is_waiting({kind, late.value()}); };
   if ((waits_as(mvcc::Holder::Kind::small_answer) || waits_as(mvcc::Holder::Kind::answer)) &&
       replica_.calls().large_answers.wake_at() != Instant::never())
+    return std::nullopt;
+  // It waits as long for the memory of its answer.
+  const Scheduler& scheduler = replica_.calls().scheduler;
+  const auto is_its_grant = [late](const auto& queued) { return queued.second.id == late; };
+  if (effects.wake_at <= open_.at(late).deadline && scheduler.is_short_of_memory() &&
+      std::ranges::any_of(scheduler.queue(), is_its_grant))
     return std::nullopt;
   return Finding{Oracle::one_reply, "oversleeps",
                  "the member sleeps beyond the time of call " + std::to_string(late.value()), late};

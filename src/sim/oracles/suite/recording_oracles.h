@@ -66,7 +66,11 @@ class RecordingOracles {
   std::optional<Countdown> countdown_;
   RefusalOracle refusals_{replica_, true};
   std::set<std::pair<Instant, RequestId>> due_;
-  std::map<RequestId, Instant> open_;  ///< The same, by call.
+  struct Open {
+    Instant due;
+    Instant deadline;  ///< The client's.
+  };
+  std::map<RequestId, Open> open_;  ///< The same, by call.
   std::uint64_t entries_ = 0;
 };
 

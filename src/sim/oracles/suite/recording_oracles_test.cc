@@ -16,10 +16,15 @@ constexpr RequestId stream(1);
 
 /// The only member of a cluster. The state of one with another id is not compared, as if it were redacted.
 struct Recorded {
-  explicit Recorded(RecordedClusterOracle& cluster_, std::uint64_t source_ = 1, MemberId id = MemberId(7))
+  explicit Recorded(RecordedClusterOracle& cluster_, std::uint64_t source_ = 1, MemberId id = MemberId(7),
+                    const Limits& limits = {})
       : cluster(cluster_),
         source(source_),
-        replica({.member = id, .incarnation = Incarnation(1), .name = "m", .is_redacted = id != MemberId(7)},
+        replica({.member = id,
+                 .incarnation = Incarnation(1),
+                 .name = "m",
+                 .is_redacted = id != MemberId(7),
+                 .limits = limits},
                 founded(id), now) {
     anchor();
     now = now + Duration::seconds(2);
@@ -226,6 +231,25 @@ TEST_CASE("a replay finds a refusal without a cause, and a call without an answe
     if (!std::exchange(effects.replies, {}).empty()) effects.wake_at = Instant::never();
   });
   member.expect(Oracle::one_reply, "sleeps beyond");
+}
+
+TEST_CASE("the answer to a put may wait for memory until its client's deadline") {
+  for (const bool oversleeps : {false, true}) {
+    RecordedClusterOracle cluster;
+    Recorded member(cluster, 1, MemberId(7), {.value_cache_bytes = 1});
+    member.ask(Put{"a", std::string(5'000, 'x')});
+    // The checkpoint lets the value leave memory.
+    member.now = member.now + Duration::seconds(2);
+    member.turn({});
+    ClientRequest put = member.call_of(kv::Method::put, encode_request(Put{.key = "a", .wants_previous = true}));
+    put.deadline = member.now + Duration::seconds(60);
+    member.turn({MemoryCharged{Use::answers, UINT32_MAX}, put});
+    member.now = member.now + Duration::seconds(30);
+    member.turn({Woken{}},
+                oversleeps ? Lie([](auto&, Effects& effects) { effects.wake_at = Instant::never(); }) : nullptr);
+    CHECK(member.replica.calls().large_answers.size() == 1);
+    CHECK(member.found.empty() != oversleeps);
+  }
 }
 
 TEST_CASE("a watcher gets the changes between a snapshot and a compaction of the same turn") {
