@@ -5,6 +5,20 @@
 #include "explain/texts.h"
 
 namespace metastore::sim {
+namespace {
+
+/// Whether the call was executed, and its response waits for values from the disk or for memory.
+bool is_response_blocked(const Replica& replica, RequestId call) {
+  const auto waits_as = [&](mvcc::Holder::Kind kind) { return replica.holds().is_waiting({kind, call.value()}); };
+  const auto is_its_grant = [call](const auto& queued) { return queued.second.id == call; };
+  const Calls& calls = replica.calls();
+  const bool waits_for_values = waits_as(mvcc::Holder::Kind::small_answer) || waits_as(mvcc::Holder::Kind::answer);
+  // A disk can hang, so a wait for values needs a timer.
+  return (waits_for_values && calls.large_answers.wake_at() != Instant::never()) ||
+         (calls.scheduler.is_short_of_memory() && std::ranges::any_of(calls.scheduler.queue(), is_its_grant));
+}
+
+}  // namespace
 
 RecordingOracles::RecordingOracles(const Replica& replica, const explain::Dialogue& dialogue,
                                    const explain::TracePoint& at, RecordedClusterOracle& cluster, std::uint64_t source,
@@ -103,17 +117,8 @@ std::optional<Finding> RecordingOracles::check_calls(std::span<const Input> inpu
   }
   if (due_.empty() || effects.wake_at <= std::max(due_.begin()->first, inputs.back().now)) return std::nullopt;
   const RequestId late = due_.begin()->second;
-  // An applied put waits for its previous value as long as its client does.
-  const auto waits_as = [&](mvcc::Holder::Kind kind) { return replica_.holds().is_waiting({kind, late.value()}); };
-  if ((waits_as(mvcc::Holder::Kind::small_answer) || waits_as(mvcc::Holder::Kind::answer)) &&
-      replica_.calls().large_answers.wake_at() != Instant::never())
-    return std::nullopt;
-  // It waits as long for the memory of its answer.
-  const Scheduler& scheduler = replica_.calls().scheduler;
-  const auto is_its_grant = [late](const auto& queued) { return queued.second.id == late; };
-  if (effects.wake_at <= open_.at(late).deadline && scheduler.is_short_of_memory() &&
-      std::ranges::any_of(scheduler.queue(), is_its_grant))
-    return std::nullopt;
+  // An applied put may outlast the member's timeout, but not its client's deadline.
+  if (is_response_blocked(replica_, late) && effects.wake_at <= open_.at(late).deadline) return std::nullopt;
   return Finding{Oracle::one_reply, "oversleeps",
                  "the member sleeps beyond the time of call " + std::to_string(late.value()), late};
 }
