@@ -316,12 +316,18 @@ TEST_CASE("a follower without room raises its own alarm") {
   }
 }
 
+/// Three members with a leader, and lease 77, which was granted through a follower.
+struct LeasedCluster : Cluster {
+  explicit LeasedCluster(std::int64_t ttl) : Cluster(3) {
+    begin();
+    ask(follower(), 1, kv::Method::lease_grant, grant(77, ttl));
+    run(Duration::milliseconds(100));
+    REQUIRE(answer<etcdserverpb::LeaseGrantResponse>(follower(), 1).has_value());
+  }
+};
+
 TEST_CASE("only the leader counts leases down, and they end on all members") {
-  Cluster cluster(3);
-  cluster.begin();
-  const std::uint64_t follower = cluster.follower();
-  cluster.ask(follower, 1, kv::Method::lease_grant, grant(77, 2));
-  REQUIRE(cluster.run_until([&] { return cluster.answer<etcdserverpb::LeaseGrantResponse>(follower, 1).has_value(); }));
+  LeasedCluster cluster(2);
   cluster.run(Duration::seconds(1));
   for (const std::uint64_t n : cluster.up()) CHECK(cluster.at(n).replica.metrics().leases.granted == 1);
   cluster.run(Duration::seconds(4));
@@ -329,11 +335,8 @@ TEST_CASE("only the leader counts leases down, and they end on all members") {
 }
 
 TEST_CASE("a follower serves keep-alives and the remaining time of a lease") {
-  Cluster cluster(3);
-  cluster.begin();
+  LeasedCluster cluster(4);
   const std::uint64_t follower = cluster.follower();
-  cluster.ask(follower, 1, kv::Method::lease_grant, grant(77, 4));
-  REQUIRE(cluster.run_until([&] { return cluster.answer<etcdserverpb::LeaseGrantResponse>(follower, 1).has_value(); }));
   const RequestId stream(2);
   cluster.post(follower, StreamOpened{.id = stream, .method = kv::Method::lease_keep_alive});
   etcdserverpb::LeaseKeepAliveRequest keep_alive;
@@ -393,12 +396,9 @@ TEST_CASE("a follower tells the keys of a lease that are too many for a message 
 }
 
 TEST_CASE("a keep-alive that a lost leader did not answer is answered by the next leader") {
-  Cluster cluster(3);
-  cluster.begin();
+  LeasedCluster cluster(30);
   const std::uint64_t leader = cluster.leader();
   const std::uint64_t follower = cluster.follower();
-  cluster.ask(follower, 1, kv::Method::lease_grant, grant(77, 30));
-  REQUIRE(cluster.run_until([&] { return cluster.answer<etcdserverpb::LeaseGrantResponse>(follower, 1).has_value(); }));
   for (const std::uint64_t n : {leader, follower}) {
     cluster.post(n, StreamOpened{.id = RequestId(2), .method = kv::Method::lease_keep_alive});
   }
@@ -415,12 +415,9 @@ TEST_CASE("a keep-alive that a lost leader did not answer is answered by the nex
 }
 
 TEST_CASE("a keep-alive that comes to the leader again, long after it was answered, keeps nothing alive") {
-  Cluster cluster(3);
-  cluster.begin();
+  LeasedCluster cluster(4);
   const MemberId leader(cluster.leader());
   const MemberId follower(cluster.follower());
-  cluster.ask(leader.value(), 1, kv::Method::lease_grant, grant(77, 4));
-  cluster.run(Duration::milliseconds(100));
   etcdserverpb::LeaseKeepAliveRequest keep_alive;
   keep_alive.set_id(77);
   const LeaderCall call{.term = cluster.at(leader.value()).replica.status().term,
@@ -438,11 +435,8 @@ TEST_CASE("a keep-alive that comes to the leader again, long after it was answer
 }
 
 TEST_CASE("a late response of the leader shortens a renewal, but not the remaining time of a lease") {
-  Cluster cluster(3);
-  cluster.begin();
+  LeasedCluster cluster(30);
   const std::uint64_t follower = cluster.follower();
-  cluster.ask(follower, 1, kv::Method::lease_grant, grant(77, 30));
-  cluster.run(Duration::milliseconds(100));
   std::vector<Envelope> calls;
   cluster.loses = [&](const Envelope& envelope) {
     if (holds_alternative<LeaderCall>(envelope.message)) calls.push_back(envelope);
@@ -465,11 +459,9 @@ TEST_CASE("a late response of the leader shortens a renewal, but not the remaini
 }
 
 TEST_CASE("a follower accepts a late response of a leader that it has lost meanwhile") {
-  Cluster cluster(3);
-  cluster.begin();
+  LeasedCluster cluster(30);
   const std::uint64_t follower = cluster.follower();
-  cluster.ask(follower, 1, kv::Method::lease_grant, grant(77, 30));
-  cluster.run(Duration::milliseconds(600));
+  cluster.run(Duration::milliseconds(500));
   std::vector<Envelope> delayed;
   cluster.loses = [&](const Envelope& envelope) {
     if (envelope.to == MemberId(follower) && holds_alternative<LeaderReply>(envelope.message))
