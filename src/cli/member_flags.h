@@ -44,7 +44,8 @@
   X(number, max_learners, "max-learners", "N", "1", "Maximum number of learners in the cluster.")                      \
   X(number, heartbeat_interval, "heartbeat-interval", "N", "100", "Milliseconds between a leader's heartbeats.")       \
   X(number, election_timeout, "election-timeout", "N", "1000", "Milliseconds without a leader before an election.")    \
-  X(boolean, pre_vote, "pre-vote", "", "true", "Start an election only if it can be won.")                             \
+  X(boolean, pre_vote, "pre-vote", "", "true",                                                                         \
+    "Start an election only if it can be won. If false, check that only after a failed election.")                     \
   X(boolean, initial_election_tick_advance, "initial-election-tick-advance", "", "true",                               \
     "Start the first election after a few heartbeat intervals; needs --pre-vote.")                                     \
   X(duration, raft_read_timeout, "raft-read-timeout", "DURATION", "5s",                                                \
