@@ -1,7 +1,6 @@
 #include "sim/world/files_sim.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -202,7 +201,7 @@ StorageStatus FilesSim::sync_directory(std::string_view directory) {
   Inode* const inode = find(directory);
   if (inode == nullptr || !inode->is_directory) return refused("sync directory", directory, "no such directory");
   if (breaks(DiskFault::sync_error, directory)) return refused("sync directory", directory, device_failed);
-  inode->durable_names = inode->names;
+  for (const Inode::NameChange& change : inode->unsynced_names) Inode::apply(inode->durable_names, change);
   inode->unsynced_names.clear();
   drop_unreachable();
   return Done{};
@@ -392,24 +391,19 @@ void FilesSim::crash_names(Inode& directory) {
 }
 
 void FilesSim::drop_unreachable() {
-  std::set<InodeId> reachable;
-  std::vector<InodeId> open_ends = {0};
-  const auto reach = [&](InodeId id) {
-    if (id != 0 && reachable.insert(id).second) open_ends.push_back(id);
+  // One pass suffices: nothing moves between directories, so a directory has a lower id than its contents.
+  std::vector<bool> is_named(next_inode_);
+  const auto mark = [&](const auto& names) {
+    for (const auto& [name, id] : names) is_named[id] = true;
   };
-  for (const auto& [id, inode] : inodes_) {
-    if (inode->handles > 0) reach(id);
-  }
-  while (!open_ends.empty()) {
-    const Inode& inode = *inodes_.at(open_ends.back());
-    open_ends.pop_back();
-    for (const auto& [name, id] : inode.names) reach(id);
-    for (const auto& [name, id] : inode.durable_names) reach(id);
-    for (const Inode::NameChange& change : inode.unsynced_names) {
-      for (const auto& [name, id] : change) reach(id);
-    }
-  }
-  std::erase_if(inodes_, [&](const auto& entry) { return entry.first != 0 && !reachable.contains(entry.first); });
+  std::erase_if(inodes_, [&](const auto& entry) {
+    const auto& [id, inode] = entry;
+    if (id != 0 && !is_named[id] && inode->handles == 0) return true;
+    // Each current name is among these.
+    mark(inode->durable_names);
+    for (const Inode::NameChange& change : inode->unsynced_names) mark(change);
+    return false;
+  });
 }
 
 FilesSim::InodeId FilesSim::add_inode(bool is_directory) {
