@@ -106,7 +106,8 @@ void Gateway::report_memory() {
 
 bool Gateway::must_wait(ClientConnection& connection, std::uint64_t bytes) const {
   if (!budget_.is_replica_behind() || bytes <= light_read_bytes) return false;
-  // The replica may need the memory of its answers to catch up, and the window's update is behind these bytes.
+  // This connection's unsent responses hold memory that the replica may need to catch up. The WINDOW_UPDATE that frees
+  // them can only be read after these bytes.
   if (connection.waits_for_window()) return false;
   // Large requests wait by flow control, so that their connection can still be read.
   return connection.account().bytes(Pool::reserved) == 0 && !connection.account().waits_for(Pool::reserved);

@@ -67,7 +67,7 @@ void Http2Variety::vary(api::Metadata& headers) {
 
 bool Http2Variety::change_settings(api::Http2Client& client, bool are_windows_shut) {
   using enum http2::Setting;
-  // A member takes a thousand for a flood, as nghttp2 does.
+  // A member closes a connection that has a thousand unacknowledged SETTINGS frames, as nghttp2 does.
   if (!are_windows_shut && (is_healed_ || client.unacknowledged_settings() > 500 || !happens(8))) return false;
   ++settings_;
   const auto set = [&](http2::Setting setting, std::uint64_t value) {

@@ -331,6 +331,7 @@ class LeaseCheck {
         });
     // A new leader has given the lease its full time again, and more.
     if (earliest == Instant() || is_renewal_open || last_renewal(operation.returned) > renewal_asked) return;
+    // A follower repeats a slow keep-alive, and the repetition can renew the lease after the client has its response.
     for (const KeepAlive* asked : story.keep_alives) {
       if (asked->returned > operation.invoked) continue;
       if (asked->returned - asked->asked + terms_.drift(terms_.repeats_after) >= terms_.repeats_after)

@@ -27,9 +27,8 @@ struct LeaseTerms {
   /// request that no client waits for any more, because such requests may delay it.
   Duration slack_at_least;
   Duration slack_a_request;
-  /// A follower repeats a keep-alive after so long. The repetition may arrive up to `underway` after the answer.
-  Duration repeats_after;
-  Duration underway;
+  Duration repeats_after;  ///< A follower repeats an unanswered keep-alive after so long.
+  Duration underway;       ///< The longest delay of a forwarded keep-alive. `slack_at_least` includes it.
   /// By how much a member's clock may deviate in `meanwhile`.
   Duration drift(Duration meanwhile) const {
     if (meanwhile <= Duration()) return Duration();

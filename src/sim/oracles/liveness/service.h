@@ -56,7 +56,7 @@ struct ServiceTerms {
 struct RunningMember {
   MemberId id;
   bool serves = false;                ///< It leads, accepts proposals, and has committed an entry of its term.
-  bool is_able = true;                ///< Its disk is not stalled, and it neither installs nor sends a snapshot.
+  bool is_able = true;                ///< No stalled disk, snapshot, lagging successor or new connection delays it.
   MemberId leader = {};               ///< The leader that it follows; 0: none.
   bool is_connected_to_leader = {};   ///< It notices at once when the leader's process ends.
   MemberId hands_over_to = {};        ///< The target of its leader transfer; 0: none.
