@@ -7,15 +7,16 @@
 namespace metastore::sim {
 namespace {
 
-/// Whether the call was executed, and its response waits for values from the disk or for memory.
-bool is_response_blocked(const Replica& replica, RequestId call) {
+/// Whether the call was executed, and its response may wait until `wake_at` for memory or for values from the disk.
+bool may_response_wait(const Replica& replica, RequestId call, Instant wake_at) {
   const auto waits_as = [&](mvcc::Holder::Kind kind) { return replica.holds().is_waiting({kind, call.value()}); };
   const auto is_its_grant = [call](const auto& queued) { return queued.second.id == call; };
   const Calls& calls = replica.calls();
-  const bool waits_for_values = waits_as(mvcc::Holder::Kind::small_answer) || waits_as(mvcc::Holder::Kind::answer);
-  // A disk can hang, so a wait for values needs a timer.
-  return (waits_for_values && calls.large_answers.wake_at() != Instant::never()) ||
-         (calls.scheduler.is_short_of_memory() && std::ranges::any_of(calls.scheduler.queue(), is_its_grant));
+  if (!waits_as(mvcc::Holder::Kind::small_answer) && !waits_as(mvcc::Holder::Kind::answer))
+    return calls.scheduler.is_short_of_memory() && std::ranges::any_of(calls.scheduler.queue(), is_its_grant);
+  // A disk can hang. The manual promises a timeout for responses of up to 128 KiB.
+  const Instant timer = calls.large_answers.wake_at();
+  return wake_at <= timer && (timer != Instant::never() || calls.large_answers.answer(call).message_bytes() > 131'072);
 }
 
 }  // namespace
@@ -118,7 +119,8 @@ std::optional<Finding> RecordingOracles::check_calls(std::span<const Input> inpu
   if (due_.empty() || effects.wake_at <= std::max(due_.begin()->first, inputs.back().now)) return std::nullopt;
   const RequestId late = due_.begin()->second;
   // An applied put may outlast the member's timeout, but not its client's deadline.
-  if (is_response_blocked(replica_, late) && effects.wake_at <= open_.at(late).deadline) return std::nullopt;
+  if (effects.wake_at <= open_.at(late).deadline && may_response_wait(replica_, late, effects.wake_at))
+    return std::nullopt;
   return Finding{Oracle::one_reply, "oversleeps",
                  "the member sleeps beyond the time of call " + std::to_string(late.value()), late};
 }

@@ -252,6 +252,20 @@ TEST_CASE("the answer to a put may wait for memory until its client's deadline")
   }
 }
 
+TEST_CASE("without a deadline, only a previous value above 128 KiB may wait for the disk without a timer") {
+  for (const std::size_t bytes : {100'000, 200'000}) {
+    RecordedClusterOracle cluster;
+    Recorded member(cluster, 1, MemberId(7), {.value_cache_bytes = 1});
+    member.ask(Put{"a", std::string(bytes, 'x')});
+    member.now = member.now + Duration::seconds(2);
+    member.turn({});
+    member.ask(Put{.key = "a", .wants_previous = true});
+    REQUIRE(member.replica.calls().large_answers.size() == 1);
+    member.turn({Woken{}}, [](auto&, Effects& effects) { effects.wake_at = Instant::never(); });
+    CHECK(member.found.empty() == (bytes == 200'000));
+  }
+}
+
 TEST_CASE("a watcher gets the changes between a snapshot and a compaction of the same turn") {
   RecordedClusterOracle cluster;
   Recorded member(cluster);
