@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/overloaded.h"
+#include "core/base/scheduler.h"
 #include "core/kv/auth_service.h"
 #include "core/kv/authorization.h"
 #include "core/kv/cost.h"
@@ -172,8 +173,9 @@ Applied Applier::begin(BytesView data, const Header& header, Instant now) {
       [&](const PutRequest& request) {
         const bool reads_value = request.prev_kv || request.ignore_value;
         const mvcc::Record current = reads_value ? store_.get(request.key, store_.current_revision()) : mvcc::Record();
-        if (current && current.is_missing()) {
-          // An execution can wait for the value, and so can its answer.
+        // An execution can wait for the value. Its answer can also wait for memory, which it must unless it is small.
+        // Half of that size leaves room for the header.
+        if (current && (current.is_missing() || current.size() > small_answer_bytes / 2)) {
           execution_.emplace(state(), Operation{request}, TxnRule::unbounded);
           return;
         }

@@ -106,7 +106,7 @@ namespace metastore::sim {
   X(no_leak, "memory/no-leak", "pools", \
     "Once all clients have left, the gateway and the replica hold nothing for them.") \
   X(waits_for_credit, "memory/waits-for-credit", "credit", \
-    "No part of a list or a backup is produced while there is no room for it.") \
+    "No part of a list or a backup, and no large previous value, is produced while there is no room for it.") \
   X(fair_share, "memory/fair-share", "fairness", \
     "While a connection waits for a grant, no other connection gets more than 20.") \
   X(evicts_stalled_clients, "memory/evicts-stalled-clients", "evictions", \

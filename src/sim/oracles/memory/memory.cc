@@ -10,6 +10,8 @@ void MemoryOracles::on_input(const Input& input) {
   run_.has_served = run_.has_served || !run_.open.empty();
   if (const auto* request = get_if<ClientRequest>(&event)) {
     run_.connections.emplace(request->id, request->caller.connection);
+    if (request->method == kv::Method::put || request->method == kv::Method::delete_range)
+      run_.writes.insert(request->id);
   } else if (const auto* opened = get_if<StreamOpened>(&event); opened && opened->method == kv::Method::snapshot) {
     run_.connections.emplace(opened->id, opened->caller.connection);
   } else if (const auto* charged = get_if<MemoryCharged>(&event); charged && charged->use == Use::answers) {
@@ -31,8 +33,11 @@ void MemoryOracles::on_turn(const Effects& effects) {
     if (const auto call = run_.connections.find(chunk.id); call != run_.connections.end())
       check_part(call->second, chunk);
   }
-  for (const Reply& reply : effects.replies) run_.connections.erase(reply.id);
-  for (const Reply& reply : effects.replies) run_.open.erase(reply.id);
+  for (const Reply& reply : effects.replies) {
+    if (run_.writes.erase(reply.id) > 0) check_reply(reply);
+    run_.connections.erase(reply.id);
+    run_.open.erase(reply.id);
+  }
   for (const StreamEnd& end : effects.stream_ends) run_.open.erase(end.id);
   check_pools(effects);
   note_waits();
@@ -84,11 +89,23 @@ void MemoryOracles::check_total() {
   fail(Oracle::stays_in_budget, "the limit of " + std::to_string(memory.limit_bytes()) + " is exceeded:" + uses);
 }
 
+bool MemoryOracles::lacks_credit(std::uint64_t connection) const {
+  const Replica& replica = subject_.replica();
+  return run_.full.contains(connection) ||
+         run_.answers_bytes >= std::min(replica.config().limits.clients_bytes_max, replica.memory().limit_bytes() / 5);
+}
+
+void MemoryOracles::check_reply(const Reply& reply) {
+  const auto* message = get_if<Bytes>(&reply.result);
+  if (message == nullptr || message->size() <= small_answer_bytes || run_.was_fetched) return;
+  if (lacks_credit(run_.connections.at(reply.id)))
+    fail(Oracle::waits_for_credit, "call " + std::to_string(reply.id.value()) + " gets previous values without credit");
+}
+
 void MemoryOracles::check_part(std::uint64_t connection, const Chunk& chunk) {
   const Limits& limits = subject_.replica().config().limits;
   if (run_.was_fetched && chunk.message_bytes > 0) return;
-  if (run_.full.contains(connection) ||
-      run_.answers_bytes >= std::min(limits.clients_bytes_max, subject_.replica().memory().limit_bytes() / 5))
+  if (lacks_credit(connection))
     fail(Oracle::waits_for_credit, "call " + std::to_string(chunk.id.value()) + " gets a part without credit");
   // A new answer may begin ahead of the queue.
   if (chunk.message_bytes > 0 && !chunk.is_of_backup) return;
