@@ -72,6 +72,21 @@ TEST_CASE("large requests wait for room, and small calls on the same connection 
   CHECK(member.log.lines.empty());
 }
 
+TEST_CASE("a large write whose response waits for its client holds up no large write of another client") {
+  SmallMember member;
+  TestClient& slow = member.client();
+  slow.http2.call(range, key(), std::nullopt);
+  slow.http2.call(put, filler(100'000), std::nullopt);
+  slow.exchange();
+  TestClient& other = member.client();
+  other.http2.call(put, filler(100'000), std::nullopt);
+  other.exchange();
+  REQUIRE(member.inbox.requests.size() == 2);
+  member.answer(RequestId(1), filler(budget_bytes * 3 / 4));
+  member.loop.advance(two_looks);
+  CHECK(member.inbox.requests.size() == 3);
+}
+
 TEST_CASE("a large body by HTTP/1.1 is not read until it has room, which a stalled request loses") {
   SmallMember member;
   const std::string head = "POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 300000\r\n\r\n";

@@ -114,15 +114,25 @@ bool CallTable::submit(RequestId id, Bytes request, const port::Credentials& cre
   return true;
 }
 
+std::uint64_t CallTable::recount_large() {
+  std::erase_if(posted_large_, [this](RequestId id) {
+    if (id < unary_first_ || unary(id).is_ended) return true;
+    // On a full connection, the response to an applied write waits for as long as its client takes to read.
+    const Account* account = unary(id).account;
+    return account != nullptr && account->waits_for(Pool::answers);
+  });
+  std::uint64_t bytes = 0;
+  for (const RequestId id : posted_large_) bytes += unary(id).request_bytes;
+  return bytes;
+}
+
 void CallTable::post_large() {
-  for (; !large_.empty() && budget_.has_room_in_log(large_bytes_); large_.pop_front()) {
+  for (; !large_.empty() && budget_.has_room_in_log(recount_large()); large_.pop_front()) {
     Held& next = large_.front();
-    Call& call = unary(next.request.id);
-    call.is_large = true;
-    large_bytes_ += call.request_bytes;
-    if (call.sink == nullptr) {
+    if (unary(next.request.id).sink == nullptr) {
       take_unary(next.request.id);
     } else {
+      posted_large_.push_back(next.request.id);
       inbox_.post_call(std::move(next.request), next.credentials);
     }
   }
@@ -232,7 +242,6 @@ CallTable::Call CallTable::take_unary(RequestId id) {
   ASSERT(!call.is_ended);
   Call taken = std::move(call);
   unary(id).is_ended = true;
-  if (taken.is_large) large_bytes_ -= taken.request_bytes;
   budget_.on_answered(taken.request_bytes);
   while (!unary_.empty() && unary_.front().is_ended) {
     unary_.pop_front();

@@ -115,7 +115,6 @@ class CallTable final : private port::Task {
     bool require_leader = false;
     bool is_counted = true;
     bool is_submitted = false;
-    bool is_large = false;  ///< It counts in `large_bytes_`.
     bool is_open = false;   ///< A stream that the replica knows.
     bool is_ended = false;  ///< It keeps its place until those before it have ended.
     Instant deadline = {};
@@ -148,6 +147,8 @@ class CallTable final : private port::Task {
   Call take_unary(RequestId id);
   /// The stream that a chunk belongs to: the first one makes a stream of a unary call. Null if it was canceled.
   Call* find_stream(const Chunk& chunk);
+  /// Forgets the large requests that no longer hold up others, and returns the size of the rest.
+  std::uint64_t recount_large();
   void refuse(RequestId id, ErrorCode error) { refused_.push_back({id, error}); }
   /// Ends the stream in the next answer_refused(), if it must go to another member.
   bool turns_away(RequestId id, const Call& stream);
@@ -185,8 +186,8 @@ class CallTable final : private port::Task {
   bool is_away_ = false;
   bool is_stale_ = false;
   std::vector<Held> held_;
-  std::deque<Held> large_;  ///< Large requests that wait for those that the replica has.
-  std::uint64_t large_bytes_ = 0;
+  std::deque<Held> large_;               ///< Large requests that wait for those that the replica has.
+  std::vector<RequestId> posted_large_;  ///< Those that may still be in the log.
 };
 
 }  // namespace metastore::api
