@@ -301,7 +301,24 @@ TEST_CASE("the queue of a socket counts, bounds its writes, and is dropped with 
     CHECK(client.socket.discards);
   }
   CHECK(member.held(Pool::answers) == 0);
-  CHECK(member.gateway.budget().socket_bytes == 0);
+  CHECK(member.gateway.budget().socket_bytes() == 0);
+}
+
+TEST_CASE("with a full pool, a write waits for no acknowledgement while the sockets hold little") {
+  SmallMember member;
+  FrameWriter write;
+  const std::string asked = FrameWriter::preface() + FrameWriter::settings({{4, 1 << 30}}) +
+                            FrameWriter::window_update(0, 1 << 30) + write.call(1, put, "a");
+  const auto is_served_with = [&](std::uint64_t unacknowledged_bytes) {
+    FakeSocket& socket = member.connect();
+    member.exchange(socket, asked);
+    socket.unsent_bytes = unacknowledged_bytes;
+    member.answer_all(budget_bytes);
+    member.settle();
+    return member.held(Pool::answers) < budget_bytes;
+  };
+  CHECK(is_served_with(25'000));
+  CHECK(!is_served_with(25'000));
 }
 
 TEST_CASE("the newest connections are closed when the store has grown into their memory") {

@@ -282,7 +282,8 @@ void ClientConnection::measure_queues() {
 }
 
 void ClientConnection::end_write_if_room() {
-  if (is_writing_ && written_bytes_ == 0 && queues_.unsent_bytes() < write_bytes_max()) {
+  if (is_writing_ && written_bytes_ == 0 &&
+      (queues_.unsent_bytes() < write_bytes_max() || queues_.is_within_reserve())) {
     is_writing_ = false;
     if (has_unread()) gateway_.read_soon(*this);
   }

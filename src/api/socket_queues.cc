@@ -13,6 +13,16 @@ constexpr Duration queue_pause_max = Duration::milliseconds(500);
 
 }  // namespace
 
+SocketQueues::~SocketQueues() {
+  budget_.in_sockets[Pool::answers] -= unsent_bytes_;
+  budget_.in_sockets[Pool::connections] -= unread_bytes_;
+}
+
+bool SocketQueues::is_within_reserve() const {
+  // All sockets share a sixteenth of the pool's size. Each may take more while it holds less than is free of that.
+  return unsent_bytes_ < left_of(budget_.bytes_max(Pool::answers) / 16, budget_.in_sockets[Pool::answers]);
+}
+
 bool SocketQueues::on_written(std::uint64_t bytes) {
   written_bytes_ += bytes;
   return written_bytes_ >= 2 * short_queue_bytes;
@@ -22,7 +32,7 @@ std::uint64_t SocketQueues::measure(bool is_paused) {
   const auto charge = [this](Pool pool, std::uint64_t& charged, std::uint64_t bytes) {
     const std::uint64_t former = std::exchange(charged, bytes < short_queue_bytes ? 0 : bytes);
     account_.set(pool, account_.bytes(pool) - former + charged);
-    budget_.socket_bytes += charged - former;
+    budget_.in_sockets[pool] += charged - former;
     return left_of(former, charged);
   };
   const std::uint64_t taken = charge(Pool::answers, unsent_bytes_, connection_.unsent_bytes());

@@ -17,7 +17,7 @@ class SocketQueues {
   /// All arguments outlive this.
   SocketQueues(const port::Connection& connection, MemoryBudget& budget, Account& account)
       : connection_(connection), budget_(budget), account_(account) {}
-  ~SocketQueues() { budget_.socket_bytes -= unsent_bytes_ + unread_bytes_; }
+  ~SocketQueues();
   SocketQueues(const SocketQueues&) = delete;
   SocketQueues& operator=(const SocketQueues&) = delete;
 
@@ -26,6 +26,9 @@ class SocketQueues {
   /// Returns by how much the unsent bytes have fallen. Only a connection that `is_paused` leaves bytes unread.
   std::uint64_t measure(bool is_paused);
   std::uint64_t unsent_bytes() const { return unsent_bytes_; }
+  /// Whether the socket may take another write even if the pool is full. With only one small write under way, a client
+  /// would get one frame for each round trip or delayed acknowledgement, and so would keep the pool full.
+  bool is_within_reserve() const;
   bool are_empty() const { return unsent_bytes_ + unread_bytes_ == 0; }
   /// The time until the next measurement.
   Duration pause() const { return pause_; }

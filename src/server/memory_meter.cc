@@ -25,7 +25,7 @@ void MemoryMeter::measure(Instant now, std::vector<Input>& inputs) {
   const mvcc::Store& store = of_.host.replica().store();
   const std::uint64_t charged = store.resident_bytes() + store.values().cached_bytes() + store.values().lent_bytes();
   report(Use::gaps, std::max(store.gap_bytes(), left_of(store.memory().total(), charged + memory.limit_bytes() / 16)));
-  measure_process(now, memory, of_.gateway.budget().socket_bytes, inputs);
+  measure_process(now, memory, of_.gateway.budget().socket_bytes(), inputs);
   if (const port::StorageStatus room = check_room(of_.host.replica()); !room) of_.host.storage_failed(room.error());
 }
 

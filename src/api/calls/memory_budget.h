@@ -89,8 +89,9 @@ class MemoryBudget {
   bool is_large_request(std::uint64_t bytes) const { return bytes > limits_.stream_window_bytes; }
   /// Kept by the gateway: see MemberFacts::is_engine_behind(). Large requests then find no room.
   bool is_engine_behind = false;
-  /// Kept by the connections: the part of the pools that is in the queues of their sockets.
-  std::uint64_t socket_bytes = 0;
+  /// Kept by the connections: the part of each pool that is in the queues of their sockets.
+  PerPool<std::uint64_t> in_sockets;
+  std::uint64_t socket_bytes() const { return in_sockets[Pool::answers] + in_sockets[Pool::connections]; }
 
  private:
   friend class Account;
