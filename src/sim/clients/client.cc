@@ -15,8 +15,6 @@ namespace {
 
 /// How long a client waits for an answer after its deadline, because one may be on its way.
 constexpr Duration grace = Duration::seconds(1);
-/// The surveyor is patient, because it must get an answer.
-constexpr Duration surveyor_patience = Duration::seconds(10);
 /// The surveyor backs off after so many errors in a row. Otherwise it would retry a million times in a stuck run.
 constexpr std::uint64_t surveyor_errors_max = 1'000;
 /// Hours of heartbeats would cost more than they show. The auditor then asks from the start.
@@ -31,6 +29,12 @@ constexpr Duration writer_patience = Duration::seconds(1);
 /// A write that timed out stays in the log. The writer then backs off for up to the time of so many entries, because a
 /// client that retries faster than the log commits would never get an answer from any store.
 constexpr std::int64_t writer_backoff_entries = 32;
+
+/// The surveyor must get an answer. With tiny limits, a list reads each value alone from a disk that may stall. So
+/// after many errors in a row, it waits longer.
+Duration surveyor_patience(std::uint64_t errors) {
+  return Duration::seconds(10) * static_cast<std::int64_t>(std::min<std::uint64_t>(1 + errors / 10, 6));
+}
 
 /// Whether the surveyor can still read all unsettled revisions after this request. Drawn compactions allow that, but in
 /// a shrunk run a revision may be settled later or never.
@@ -97,9 +101,10 @@ void Client::ask() {
     turn_timer_ = stage_.world.after(stage_.silence, turn_);
     return;
   }
-  const Duration patience = role_ == Role::worker   ? prng_.between(stage_.plan.patience_min, stage_.plan.patience_max)
-                            : role_ == Role::writer ? std::max(stage_.plan.election_timeout * 4, writer_patience)
-                                                    : std::max(stage_.plan.patience_max, surveyor_patience);
+  const Duration patience = role_ == Role::worker ? prng_.between(stage_.plan.patience_min, stage_.plan.patience_max)
+                            : role_ == Role::writer
+                                ? std::max(stage_.plan.election_timeout * 4, writer_patience)
+                                : std::max(stage_.plan.patience_max, surveyor_patience(final_errors_));
   if (role_ == Role::worker) {
     stage_.actions.add(stage_.world.now(), Ask{id_, transport_->number(), patience, *request});
   }
