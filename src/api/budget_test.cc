@@ -72,19 +72,17 @@ TEST_CASE("large requests wait for room, and small calls on the same connection 
   CHECK(member.log.lines.empty());
 }
 
-TEST_CASE("a large write whose response waits for its client holds up no large write of another client") {
+TEST_CASE("a large write whose response waits for memory holds up no other large write") {
   SmallMember member;
-  TestClient& slow = member.client();
-  slow.http2.call(range, key(), std::nullopt);
-  slow.http2.call(put, filler(100'000), std::nullopt);
-  slow.exchange();
-  TestClient& other = member.client();
-  other.http2.call(put, filler(100'000), std::nullopt);
-  other.exchange();
-  REQUIRE(member.inbox.requests.size() == 2);
-  member.answer(RequestId(1), filler(budget_bytes * 3 / 4));
+  for (int i = 0; i < 2; ++i) {
+    TestClient& client = member.client();
+    client.http2.call(put, filler(100'000), std::nullopt);
+    client.exchange();
+  }
+  REQUIRE(member.inbox.requests.size() == 1);
+  member.facts.executed = RequestId(1);
   member.loop.advance(two_looks);
-  CHECK(member.inbox.requests.size() == 3);
+  CHECK(member.inbox.requests.size() == 2);
 }
 
 TEST_CASE("a large body by HTTP/1.1 is not read until it has room, which a stalled request loses") {

@@ -93,7 +93,8 @@ void Gateway::run() {
   report_memory();
   stalled_.watch(facts_.memory());
   // Nothing reports room that the replica has made.
-  if (!parked_.empty() || budget_.waiting(Pool::reserved) > 0 || budget_.waiting(Pool::answers) > 0)
+  if (!parked_.empty() || calls_.has_large_waiting() || budget_.waiting(Pool::reserved) > 0 ||
+      budget_.waiting(Pool::answers) > 0)
     loop_.run_at(*this, loop_.now() + (budget_.is_engine_behind ? engine_glance : memory_glance));
 }
 

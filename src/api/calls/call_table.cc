@@ -115,12 +115,9 @@ bool CallTable::submit(RequestId id, Bytes request, const port::Credentials& cre
 }
 
 std::uint64_t CallTable::recount_large() {
-  std::erase_if(posted_large_, [this](RequestId id) {
-    if (id < unary_first_ || unary(id).is_ended) return true;
-    // On a full connection, the response to an applied write waits for as long as its client takes to read.
-    const Account* account = unary(id).account;
-    return account != nullptr && account->waits_for(Pool::answers);
-  });
+  // The response to an applied write may wait for memory, for as long as clients take to read.
+  std::erase_if(posted_large_,
+                [this](RequestId id) { return id < unary_first_ || unary(id).is_ended || facts_.is_executed(id); });
   std::uint64_t bytes = 0;
   for (const RequestId id : posted_large_) bytes += unary(id).request_bytes;
   return bytes;

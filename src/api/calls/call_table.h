@@ -80,6 +80,7 @@ class CallTable final : private port::Task {
   void answer_refused();
   /// Hands on the large requests whose turn has come.
   void post_large();
+  bool has_large_waiting() const { return !large_.empty(); }
 
   /// A request for one of the member's own pages. It is not counted among the clients' calls.
   RequestId probe(StoreRequest request, const port::Credentials& credentials, port::CallSink& sink);

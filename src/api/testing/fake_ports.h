@@ -151,6 +151,7 @@ class FakeFacts final : public port::MemberFacts {
   const Memory& memory() const override { return charged; }
   bool is_learner() const override { return learner; }
   bool is_engine_behind() const override { return engine_behind; }
+  bool is_executed(RequestId id) const override { return id == executed; }
   std::vector<std::string> alarms() const override { return raised; }
   port::Versions versions() const override { return known; }
   std::string cluster_id() const override { return "c1"; }
@@ -168,6 +169,7 @@ class FakeFacts final : public port::MemberFacts {
   Limits limits;
   Memory charged{limits};
   bool engine_behind = false;
+  RequestId executed;
   std::vector<std::string> raised;
   port::Versions known{"3.7.1", "3.7.0", "3.7.0"};
 };

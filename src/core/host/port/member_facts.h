@@ -10,6 +10,7 @@
 
 #include "core/base/memory.h"
 #include "core/base/result.h"
+#include "core/base/tagged.h"
 #include "core/base/time.h"
 #include "core/host/port/credentials.h"
 #include "core/host/port/waits.h"
@@ -51,6 +52,8 @@ class MemberFacts {
   /// Whether so many changes wait for the engine, or behind a large entry, that large writes should wait too, before
   /// they must be refused.
   virtual bool is_engine_behind() const = 0;
+  /// Whether the call was executed, and only its response is still to come.
+  virtual bool is_executed(RequestId) const { return false; }
   /// The names of the alarms raised on any member: "NOSPACE", "CORRUPT".
   virtual std::vector<std::string> alarms() const = 0;
   virtual Versions versions() const = 0;

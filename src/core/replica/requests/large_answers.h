@@ -55,7 +55,8 @@ class LargeAnswers {
   Instant wake_at() const { return deadlines_.empty() ? Instant::never() : deadlines_.begin()->first; }
   std::uint64_t held_bytes() const { return held_bytes_; }
   std::size_t size() const { return answers_.size(); }
-  /// Requires: there is an answer with this id.
+  bool contains(RequestId id) const { return answers_.contains(id); }
+  /// Requires: contains(id).
   const kv::Answer& answer(RequestId id) const { return answers_.find(id)->second.answer; }
   /// How many of them answer proposals.
   std::size_t of_proposals() const { return of_proposals_; }
