@@ -1,8 +1,10 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <deque>
 
 #include "api/testing/test_member.h"
+#include "core/base/scheduler.h"
 #include "core/kv/message.h"
 
 namespace metastore::api::budget_test {
@@ -83,6 +85,22 @@ TEST_CASE("a large write whose response waits for memory holds up no other large
   member.facts.executed = RequestId(1);
   member.loop.advance(two_looks);
   CHECK(member.inbox.requests.size() == 2);
+}
+
+TEST_CASE("many slow readers have their share before the replica must stop the answers of all clients") {
+  const Limits limits;
+  MemoryBudget budget(limits);
+  std::deque<Account> readers;
+  for (std::uint64_t number = 1; number <= 40; ++number) readers.emplace_back(budget, number, "");
+  for (int round = 0; round < 10; ++round) {
+    for (Account& reader : readers) {
+      if (reader.has_room(Pool::answers)) reader.add(Pool::answers, 1'400'000);
+    }
+  }
+  Memory memory(limits);
+  memory.charge(Use::answers, budget.bytes(Pool::answers));
+  CHECK(Scheduler(limits, memory).has_credit(41));
+  CHECK(Account(budget, 41, "").has_room(Pool::answers));
 }
 
 TEST_CASE("a large body by HTTP/1.1 is not read until it has room, which a stalled request loses") {

@@ -64,6 +64,16 @@ Account::~Account() {
   budget_.streams_ -= streams_;
 }
 
+bool Account::has_room(Pool pool) const {
+  const std::uint64_t room = budget_.room(pool);
+  // A lack of room for requests refuses calls, so one connection may take most of it.
+  if (pool == Pool::requests) return bytes_[pool] < room * 8;
+  if (pool != Pool::answers) return bytes_[pool] < room;
+  // At the last eighth of this pool, the replica stops the large answers of all clients. Slow readers must not get
+  // there, so the last quarter is for connections that hold little.
+  return bytes_[pool] < std::max(left_of(room, budget_.bytes_max(pool) / 4), room / 16);
+}
+
 void Account::wait_for(Pool pool) {
   if (std::exchange(waits_[pool], true)) return;
   places_[pool] = budget_.waiting_[pool].insert(budget_.waiting_[pool].end(), this);

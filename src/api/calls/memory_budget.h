@@ -131,10 +131,7 @@ class Account {
   void set(Pool pool, std::uint64_t bytes) { budget_.bytes_[pool] += bytes - std::exchange(bytes_[pool], bytes); }
 
   /// Whether this connection may take more of the pool now.
-  bool has_room(Pool pool) const {
-    // A lack of room for requests refuses calls, so one connection may take most of it.
-    return bytes_[pool] < budget_.room(pool) * (pool == Pool::requests ? 8 : 1);
-  }
+  bool has_room(Pool pool) const;
   /// Small calls have a reserve, whatever the others do.
   bool has_room_for_small_call() const {
     return has_room(Pool::requests) || bytes_[Pool::requests] <= 64 * open_call_bytes;

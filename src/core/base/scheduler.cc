@@ -9,7 +9,9 @@ std::uint64_t Scheduler::first_grant_bytes(std::uint64_t connection) const {
 }
 
 std::uint64_t Scheduler::reply_bytes_max(std::uint64_t connection) const {
-  return has_credit(connection) ? grant_bytes() : small_answer_bytes;
+  if (has_credit(connection)) return grant_bytes();
+  // Each reply takes only a part of what is left, so that events still find room.
+  return std::max(small_answer_bytes, full_.contains(connection) ? 0 : std::min(room() / 32, grant_bytes()));
 }
 
 bool Scheduler::has_credit_for_events(const Cursor& cursor) const {

@@ -60,6 +60,15 @@ TEST_CASE("a full connection gets no grant until it has room, and nothing is gra
   CHECK(all.produced[1] > 0);
 }
 
+TEST_CASE("when lists have taken their memory, a connection that is not full still gets replies of medium size") {
+  Producers all;
+  all.memory.charge(Use::answers, all.memory.budget(Use::answers) / 16 * 15);
+  all.scheduler.set_full(1, true);
+  REQUIRE(!all.scheduler.has_credit(2));
+  CHECK(all.scheduler.reply_bytes_max(1) == small_answer_bytes);
+  CHECK(all.scheduler.reply_bytes_max(2) > 30'000);
+}
+
 TEST_CASE("all uses fit into the limit at once, and the cache yields first") {
   for (const std::uint64_t mebibytes : {128U, 512U, 2'048U, 65'536U}) {
     const Limits limits = limits_for_memory(mebibytes << 20);
