@@ -138,10 +138,10 @@ std::uint64_t ClientConnection::read_share(std::uint64_t bytes_max) {
   std::uint64_t bytes = 0;
   if (!unread_.empty() && !waits_for_drain() &&
       !visit([](const auto& protocol) { return protocol.has_waiting(); }, protocol_)) {
-    const BytesView share = unread_.front(bytes_max);
-    bytes = share.size();
+    const BytesView share = unread_.front(bytes_max * read_discount());
+    bytes = share.size() / read_discount();
     receive(share, loop_.now());
-    unread_.remove(bytes);
+    unread_.remove(share.size());
   }
   flush_soon();
   const std::uint64_t cost = visit(

@@ -108,6 +108,24 @@ TEST_CASE("large requests are all read once small ones stop, and dropped if thei
   }
 }
 
+TEST_CASE("a turn reads the bodies of many large requests") {
+  TestMember member;
+  std::vector<std::unique_ptr<TestClient>> writers;
+  for (int i = 0; i < 8; ++i) {
+    TestClient& writer = *writers.emplace_back(std::make_unique<TestClient>(member));
+    writer.http2.call(range, Bytes(), std::nullopt);
+    writer.exchange();
+  }
+  // The first window of each request is sent, and the member opens the rest.
+  for (const auto& writer : writers) {
+    writer->http2.call(put, Bytes::copy_of(std::string(120'000, 'w')), std::nullopt);
+    writer->http2.receive(member.exchange(writer->socket, writer->output()), writer->results);
+  }
+  for (const auto& writer : writers) writer->socket.user->on_bytes(writer->output());
+  CHECK(member.gateway.budget().bytes(Pool::reserved) > 0);
+  for (const auto& [number, connection] : member.gateway.clients()) CHECK(!connection->has_unread());
+}
+
 TEST_CASE("a connection that waits for its turn is read ahead a little, so that its end is seen") {
   Crowd crowd(true, 3);
   TestClient brief(crowd.member);

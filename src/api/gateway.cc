@@ -66,7 +66,7 @@ bool Gateway::admits(ClientConnection& connection, bool has_asked, std::uint64_t
   if (has_asked && bytes <= light_read_bytes) return true;
   if (must_wait(connection, bytes) || bytes > piece_bytes_max(connection)) return false;
   if (!arrived_.empty() || !remaining_.empty() || read_bytes_ >= turn_read_bytes) return false;
-  read_bytes_ += bytes;
+  read_bytes_ += bytes / connection.read_discount();
   return true;
 }
 
