@@ -212,10 +212,14 @@ void Replica::charge_memory() {
 
 bool Replica::is_engine_behind() const { return WriteBacklog(state_).slows_clients(); }
 
+bool Replica::awaits_checkpoint() const {
+  return parts_.checkpoints.is_under_way() && !state_.applier->is_half_applied() && WriteBacklog(state_).is_amplified();
+}
+
 Instant Replica::wake_at(Instant now) const {
   const bool can_apply = state_.has_store && state_.applied_index < state_.raft.commit_index() &&
                          !parts_.snapshots.is_installing() && !state_.holds.is_waiting(entry_holder) &&
-                         !calls_.watches.awaits_values();
+                         !calls_.watches.awaits_values() && !awaits_checkpoint();
   const bool can_confirm = state_.has_leader() && calls_.reads.has_gathered();
   if (can_apply || can_confirm || calls_.reads.has_ready() || calls_.watches.has_more() ||
       calls_.scheduler.has_more() || router_.can_resume()) {
@@ -267,7 +271,7 @@ void Replica::take_raft_output(Effects& effects) {
 
 void Replica::apply_committed(Instant now, Effects& effects) {
   calls_.watches.go_on(state_.store());
-  if (parts_.snapshots.is_installing() || !state_.has_store) return;
+  if (parts_.snapshots.is_installing() || !state_.has_store || awaits_checkpoint()) return;
   // An entry that has taken several steps ends its last one, so that the rest of the turn sees a whole state.
   std::uint64_t bytes_left = state_.applier->is_half_applied() ? 1 : state_.config.limits.apply_bytes_a_step;
   const auto key_at = [this](std::size_t number) {

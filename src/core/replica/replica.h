@@ -54,6 +54,8 @@ class Replica {
   bool is_resigning() const { return parts_.transfers.is_resigning() || raft().transferee() != MemberId(); }
   /// See MemberFacts.
   bool is_engine_behind() const;
+  /// Whether the next entry waits for the running checkpoint, because the last ones have changed too much.
+  bool awaits_checkpoint() const;
   const std::string& defragment_failure() const { return parts_.defragmentation.failure(); }
   const Health& health() const { return parts_.health; }
   const Calls& calls() const { return calls_; }

@@ -181,5 +181,25 @@ TEST_CASE("while the engine is behind, the changes that wait for it are bounded"
   CHECK(!driver.error(id).has_value());
 }
 
+TEST_CASE("small entries that rewrite a large value wait for the engine before their changes fill the memory") {
+  Config config = test_config();
+  config.limits = limits_for_memory(128 << 20);
+  Driver driver(config);
+  driver.lead();
+  driver.turn({driver.request(1, kv::Method::put, put("k", std::string(1'000'000, 'v')))});
+  driver.settle();
+  etcdserverpb::PutRequest touch;
+  touch.set_key("k");
+  touch.set_ignore_value(true);
+  for (std::uint64_t id = 2; id <= 50; ++id) driver.turn({driver.request(id, kv::Method::put, encoded(touch))});
+  driver.turn({LogWritten{driver.log.back().id}});
+  driver.written = driver.log.size();
+  for (int turn = 0; turn < 100; ++turn) driver.turn();
+  CHECK(driver.replica.store().unsaved_bytes() < 10'000'000);
+  CHECK(driver.wake_at > driver.now);
+  driver.settle();
+  CHECK(driver.replica.status().revision == Revision(51));
+}
+
 }  // namespace
 }  // namespace metastore

@@ -55,7 +55,9 @@ std::string_view ExcuseOracle::check_fetches(const ReplicaStatus& status, const 
   if (effects.wake_at <= subject_.loop->now() || awaits_snapshot || effects.lost_record) return {};
   const bool does_log_need_value =
       replica.holds().is_waiting({mvcc::Holder::Kind::entry}) || replica.calls().watches.awaits_values();
-  if (status.applied_index < status.commit_index && (!does_log_need_value || light_fetches_.empty()))
+  const bool needs_engine =
+      replica.awaits_checkpoint() && replica.store().unsaved_bytes() > replica.memory().reserve() / 4;
+  if (status.applied_index < status.commit_index && !needs_engine && (!does_log_need_value || light_fetches_.empty()))
     return "leaves a committed entry waiting although it fetches no value for it";
   // Only a read that waits for a value sets this floor.
   const bool does_read_need_value = replica.holds().floor() != mvcc::unpinned;
