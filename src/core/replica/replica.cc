@@ -282,6 +282,7 @@ void Replica::apply_committed(Instant now, Effects& effects) {
     if (warmed == 0) warmed = state_.store().warm(commit.value() - state_.applied_index.value(), key_at);
     const raft::Entry& entry = state_.raft.entry(state_.applied_index.next());
     const ReplyCost cost(effects, *state_.applier);
+    const std::uint64_t unsaved_bytes = state_.store().unsaved_bytes();
     if (entry.term == state_.raft.term()) parts_.leases.begin_to_count_down(now);
     if (entry.type == raft::EntryType::normal && !entry.data.empty()) {
       if (!apply_command(now, entry, effects)) break;
@@ -292,7 +293,9 @@ void Replica::apply_committed(Instant now, Effects& effects) {
     }
     if (keeps_applied_) note_applied(entry.term, &entry);
     state_.unsaved_entries_bytes += raft::size_bytes(entry);
-    bytes_left -= std::min(bytes_left, entry.data.size() + cost.bytes());
+    // With ignore_value, an entry writes more than it has.
+    const std::uint64_t written_bytes = left_of(state_.store().unsaved_bytes(), unsaved_bytes);
+    bytes_left -= std::min(bytes_left, std::max<std::uint64_t>(entry.data.size(), written_bytes) + cost.bytes());
   }
   state_.raft.on_applied(state_.applied_index, parts_.checkpoints.written(), state_.memory.share(Use::log) / 2);
 }

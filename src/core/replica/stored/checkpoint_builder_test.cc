@@ -195,7 +195,8 @@ TEST_CASE("small entries that rewrite a large value wait for the engine before t
   driver.turn({LogWritten{driver.log.back().id}});
   driver.written = driver.log.size();
   for (int turn = 0; turn < 100; ++turn) driver.turn();
-  CHECK(driver.replica.store().unsaved_bytes() < 10'000'000);
+  REQUIRE(driver.checkpoint.has_value());
+  CHECK(driver.replica.status().revision < Revision(20));
   CHECK(driver.wake_at > driver.now);
   driver.settle();
   CHECK(driver.replica.status().revision == Revision(51));
