@@ -90,6 +90,11 @@ TEST_CASE("a large write whose response waits for memory holds up no other large
 TEST_CASE("many slow readers have their share before the replica must stop the answers of all clients") {
   const Limits limits;
   MemoryBudget budget(limits);
+  {
+    Account lone(budget, 1, "");
+    lone.add(Pool::answers, budget.bytes_max(Pool::answers) / 2 - 1);
+    CHECK(lone.has_room(Pool::answers));
+  }
   std::deque<Account> readers;
   for (std::uint64_t number = 1; number <= 40; ++number) readers.emplace_back(budget, number, "");
   for (int round = 0; round < 10; ++round) {

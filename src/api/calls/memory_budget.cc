@@ -71,7 +71,7 @@ bool Account::has_room(Pool pool) const {
   if (pool != Pool::answers) return bytes_[pool] < room;
   // At the last eighth of this pool, the replica stops the large answers of all clients. Slow readers must not get
   // there, so the last quarter is for connections that hold little.
-  return bytes_[pool] < std::max(left_of(room, budget_.bytes_max(pool) / 4), room / 16);
+  return bytes_[pool] < std::clamp(2 * left_of(room, budget_.bytes_max(pool) / 4), room / 16, room);
 }
 
 void Account::wait_for(Pool pool) {
