@@ -4,7 +4,6 @@
 
 #include "core/base/assert.h"
 #include "core/base/overloaded.h"
-#include "core/base/scheduler.h"
 #include "core/kv/auth_service.h"
 #include "core/kv/authorization.h"
 #include "core/kv/cost.h"
@@ -173,9 +172,8 @@ Applied Applier::begin(BytesView data, const Header& header, Instant now) {
       [&](const PutRequest& request) {
         const bool reads_value = request.prev_kv || request.ignore_value;
         const mvcc::Record current = reads_value ? store_.get(request.key, store_.current_revision()) : mvcc::Record();
-        // An execution can wait for the value. Its answer can also wait for memory, which it must unless it is small.
-        // Half of that size leaves room for the header.
-        if (current && (current.is_missing() || current.size() > small_answer_bytes / 2)) {
+        // An execution can wait for the value, and its answer for memory.
+        if (current && (current.is_missing() || current.size() > prompt_previous_bytes)) {
           execution_.emplace(state(), Operation{request}, TxnRule::unbounded);
           return;
         }

@@ -29,6 +29,10 @@
 
 namespace metastore::kv {
 
+/// A put returns a previous record up to this size without waiting for memory. The put is applied by then, and a client
+/// that times out would repeat it.
+inline constexpr std::uint64_t prompt_previous_bytes = 32'768;
+
 /// What one log entry did, besides changing the store.
 struct Applied {
   std::uint64_t proposal_id = 0;

@@ -154,19 +154,19 @@ TEST_CASE("while answers back up, a large list waits without waking the member, 
 
 TEST_CASE("a put is applied while answers back up, but a large previous value waits for memory") {
   Listed driver(test_config());
-  driver.turn({driver.request(1'000, kv::Method::put, put("a", std::string(5'000, 'x')))});
+  driver.turn({driver.request(1'000, kv::Method::put, put("a", std::string(50'000, 'x')))});
   etcdserverpb::PutRequest swap;
   swap.set_key("a");
-  swap.set_value("small");
+  swap.set_value(std::string(30'000, 'y'));
   swap.set_prev_kv(true);
   driver.turn({MemoryCharged{Use::answers, UINT32_MAX}, driver.request(1'001, kv::Method::put, encoded(swap)),
                driver.request(1'002, kv::Method::put, encoded(swap))});
   driver.settle();
   CHECK(!driver.has_answered(1'001));
-  CHECK(driver.answer<etcdserverpb::PutResponse>(1'002).value().prev_kv().value() == "small");
+  CHECK(driver.answer<etcdserverpb::PutResponse>(1'002).value().prev_kv().value().size() == 30'000);
   driver.turn({MemoryCharged{Use::answers, 0}});
   driver.settle();
-  CHECK(driver.answer<etcdserverpb::PutResponse>(1'001).value().prev_kv().value().size() == 5'000);
+  CHECK(driver.answer<etcdserverpb::PutResponse>(1'001).value().prev_kv().value().size() == 50'000);
 }
 
 TEST_CASE("a range stream is always answered with messages, even for a small range") {

@@ -10,8 +10,8 @@ void MemoryOracles::on_input(const Input& input) {
   run_.has_served = run_.has_served || !run_.open.empty();
   if (const auto* request = get_if<ClientRequest>(&event)) {
     run_.connections.emplace(request->id, request->caller.connection);
-    if (request->method == kv::Method::put || request->method == kv::Method::delete_range)
-      run_.writes.insert(request->id);
+    if (request->method == kv::Method::put) run_.writes[request->id] = kv::prompt_previous_bytes + small_answer_bytes;
+    if (request->method == kv::Method::delete_range) run_.writes[request->id] = small_answer_bytes;
   } else if (const auto* opened = get_if<StreamOpened>(&event); opened && opened->method == kv::Method::snapshot) {
     run_.connections.emplace(opened->id, opened->caller.connection);
   } else if (const auto* charged = get_if<MemoryCharged>(&event); charged && charged->use == Use::answers) {
@@ -34,7 +34,7 @@ void MemoryOracles::on_turn(const Effects& effects) {
       check_part(call->second, chunk);
   }
   for (const Reply& reply : effects.replies) {
-    if (run_.writes.erase(reply.id) > 0) check_reply(reply);
+    if (const auto write = run_.writes.extract(reply.id)) check_reply(reply, write.mapped());
     run_.connections.erase(reply.id);
     run_.open.erase(reply.id);
   }
@@ -95,9 +95,9 @@ bool MemoryOracles::lacks_credit(std::uint64_t connection) const {
          run_.answers_bytes >= std::min(replica.config().limits.clients_bytes_max, replica.memory().limit_bytes() / 5);
 }
 
-void MemoryOracles::check_reply(const Reply& reply) {
+void MemoryOracles::check_reply(const Reply& reply, std::uint64_t free_bytes) {
   const auto* message = get_if<Bytes>(&reply.result);
-  if (message == nullptr || message->size() <= small_answer_bytes || run_.was_fetched) return;
+  if (message == nullptr || message->size() <= free_bytes || run_.was_fetched) return;
   if (lacks_credit(run_.connections.at(reply.id)))
     fail(Oracle::waits_for_credit, "call " + std::to_string(reply.id.value()) + " gets previous values without credit");
 }

@@ -27,7 +27,8 @@ class MemoryOracles {
   struct Run {
     std::map<RequestId, std::uint64_t> connections;  ///< Of unary calls and backups.
     std::set<RequestId> open;
-    std::set<RequestId> writes;  ///< The open puts and deletes.
+    /// The open puts and deletes, with the largest reply that needs no credit.
+    std::map<RequestId, std::uint64_t> writes;
     bool has_served = false;     ///< Since the replica's pools were checked.
     bool was_connected = false;  ///< Since those of the gateway were.
     std::uint64_t watchers = 0;  ///< When the replica's pools were checked.
@@ -40,7 +41,7 @@ class MemoryOracles {
   void check_total();
   void check_pools(const Effects& effects);
   bool lacks_credit(std::uint64_t connection) const;
-  void check_reply(const Reply& reply);
+  void check_reply(const Reply& reply, std::uint64_t free_bytes);
   void check_part(std::uint64_t connection, const Chunk& chunk);
   void note_waits();
   void fail(Oracle oracle, const std::string& what) { subject_.verdict.fail({oracle, subject_.world.now(), what}); }
