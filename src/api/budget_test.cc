@@ -35,6 +35,14 @@ struct SmallMember : TestMember {
     added.exchange();
     return added;
   }
+  /// Each is a new client that begins one large put.
+  void add_large_writers(int count) {
+    for (int i = 0; i < count; ++i) {
+      TestClient& writer = client();
+      writer.http2.call(put, filler(100'000), std::nullopt);
+      writer.exchange();
+    }
+  }
   /// The client sends what it has. No socket takes anything.
   void send(TestClient& client) {
     client.socket.user->on_bytes(client.output());
@@ -76,11 +84,7 @@ TEST_CASE("large requests wait for room, and small calls on the same connection 
 
 TEST_CASE("a large write whose response waits for memory holds up no other large write") {
   SmallMember member;
-  for (int i = 0; i < 2; ++i) {
-    TestClient& client = member.client();
-    client.http2.call(put, filler(100'000), std::nullopt);
-    client.exchange();
-  }
+  member.add_large_writers(2);
   REQUIRE(member.inbox.requests.size() == 1);
   member.facts.executed = RequestId(1);
   member.loop.advance(two_looks);
@@ -359,11 +363,7 @@ TEST_CASE("the newest connections are closed when the store has grown into their
 
 TEST_CASE("a crowd of large requests gets a status before its first parts overflow, and no connection is closed") {
   SmallMember member;
-  for (int i = 0; i < 400; ++i) {
-    TestClient& client = member.client();
-    client.http2.call(put, filler(100'000), std::nullopt);
-    client.exchange();
-  }
+  member.add_large_writers(400);
   CHECK(member.held(Pool::requests) < 2 * budget_bytes);
   CHECK(member.clients.back()->results.at(0).code == StatusCode::unavailable);
   CHECK(std::ranges::none_of(member.clients, [](const auto& client) { return client->socket.destroyed; }));
