@@ -189,6 +189,18 @@ constexpr FlagRow swarm[] = {
     {boolean, "hashes", "", "", "Print the hash of each seed."},
     output("", "Without --seeds: where to write the scenario. The default is shrunk-SEED.txt."),
     cpu_seconds, jobs, results};
+constexpr FlagRow crowd[] = {
+    {decimal, "seed", "N", "", "The run of this seed."},
+    {text, "seeds", "A..B", "", "Run these seeds, both included."},
+    {decimal, "memory-mib", "N", "", "Use this memory limit, from 128 up, whatever the seed draws."},
+    {decimal, "neighbours", "N", "", "Use this number of neighbours."},
+    {text, "pace", "NAME", "", "All neighbours are slow, paused or fast."},
+    {text, "work", "NAME", "", "All neighbours make this call: get, list, watch, put or backup."},
+    {text, "route", "NAME", "", "All neighbours use grpc, json, or shared gRPC connections: shared."},
+    {decimal, "value-bytes", "N", "", "The size of the values that neighbours get and put, from 200000 to 1570000."},
+    {boolean, "print-plan", "", "", "Describe the clients instead of running them."},
+    {boolean, "print", "", "", "Print the warnings and errors of the member's log."},
+    results};
 constexpr FlagRow shrink[] = {
     {seconds, "seconds", "SECONDS", "300", "Stop shrinking after this time."},
     {text, "with", "FILE", "", "Another simulator, in which the run passes. The smaller run must pass there too."},
@@ -302,6 +314,11 @@ constexpr CommandRow commands[] = {
      "scenario. With --seeds it runs them all and prints a table.\n"
      "Exit status: 0 if all passed, 1 if a seed failed or exceeded its time or memory, 2 for a bad command line.",
      "PROGRAM swarm --seeds 1..3 --profile single", {drawing, swarm}},
+    {simulator, "crowd", "", "", "Check that slow and paused clients do not stop others.",
+     "One member with a memory limit serves a few prompt clients, beside hundreds of slow, paused and fast neighbours. "
+     "Each seed also runs without the neighbours, and the times of the prompt calls are compared.\n"
+     "Exit status: 0 if all seeds passed, 1 if not, 2 for a bad command line.",
+     "PROGRAM crowd --seed 1 --neighbours 3", {crowd}},
     {simulator, "shrink", "[DIR...]", "", "Minimize a failing run or trace, and save it as a scenario.",
      "It removes every action and setting that the run does not need to fail in the same way. In the example, a "
      "setting makes the run fail: members refuse all linearizable reads.\n"

@@ -16,9 +16,9 @@ namespace metastore::sim {
 namespace {
 
 constexpr std::pair<std::string_view, int (*)(const Options&)> simulator_commands[] = {
-    {"run", run_command},    {"swarm", run_swarm},        {"shrink", shrink_run},
-    {"report", report_run},  {"compare", compare_runs},   {"replay", replay_trace},
-    {"merge", merge_traces}, {"explain", explain_traces}, {"fork", fork_trace}};
+    {"run", run_command},      {"swarm", run_swarm},     {"shrink", shrink_run},  {"report", report_run},
+    {"compare", compare_runs}, {"replay", replay_trace}, {"merge", merge_traces}, {"explain", explain_traces},
+    {"fork", fork_trace},      {"crowd", run_crowds}};
 
 int leave(const cli::Exit& exit) {
   std::fputs(exit.to_stdout.c_str(), stdout);

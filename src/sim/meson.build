@@ -74,6 +74,9 @@ if part != 'threads'
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, seeds_dep])
   sim_dep = declare_dependency(link_with: [sim_lib, explain_lib, sim_replay_lib],
     dependencies: [sim_oracles_dep, member_dep, recorder_dep])
+  sim_crowd_lib = static_library('sim_crowd',
+    'crowd/client.cc', 'crowd/judge.cc', 'crowd/plan.cc', 'crowd/requests.cc', 'crowd/run.cc', 'crowd/sockets.cc',
+    dependencies: [sim_dep, seeds_dep])
   sim_program_lib = static_library('sim_program',
     'page/painter.cc',
     'tools/children_posix.cc', 'tools/compare_posix.cc', 'tools/explain_posix.cc', 'tools/fork_posix.cc',
@@ -81,9 +84,9 @@ if part != 'threads'
     'tools/run_bounds_posix.cc', 'tools/run_painter.cc', 'tools/run_posix.cc', 'tools/scenario_posix.cc',
     'tools/scenes_posix.cc', 'tools/side_by_side_posix.cc', 'tools/speed_posix.cc',
     'tools/swarm_posix.cc', 'tools/text_file_posix.cc', 'tools/options.cc', 'tools/verdict_text.cc',
-    'tools/checker_figures.cc', 'tools/follow_posix.cc',
+    'tools/checker_figures.cc', 'tools/follow_posix.cc', 'tools/crowd_posix.cc',
     'shrink/shrink_posix.cc', 'shrink/traces_posix.cc', 'shrink/trials_posix.cc', 'main.cc',
-    link_with: [times_lib, exit_lib], dependencies: [cli_dep, sim_dep, playback_dep, cold_dep])
+    link_with: [sim_crowd_lib, times_lib, exit_lib], dependencies: [cli_dep, sim_dep, playback_dep, cold_dep])
   sim_shrink_lib = static_library('sim_shrink',
     'shrink/anonymize.cc', 'shrink/draft.cc', 'shrink/excerpt.cc', 'shrink/reductions.cc', 'shrink/resolver.cc',
     'shrink/set_up.cc', 'shrink/shrinker.cc', 'shrink/transcriber.cc',

@@ -12,7 +12,7 @@ from tests.options import BUILD, option
 
 # What each adds for itself.
 SIMULATED = re.compile(
-    r"src/(sim/libsim(_oracles|_replay|_program|_shrink)?|sim/world/libsim_world|explain/libexplain)\.a$")
+    r"src/(sim/libsim(_crowd|_oracles|_replay|_program|_shrink)?|sim/world/libsim_world|explain/libexplain)\.a$")
 OUTSIDE = re.compile(
     r"src/(net/lib(net|tls)|libprogram|server/lib(server|build_version)|storage/libstorage_(posix|lmdb)|"
     r"storage/libwal_dump|tools/libtools|login/liblogin_openssl)\.a$")

@@ -63,8 +63,8 @@ ONLY_IN = [
 # The layers inside a folder, lowest first: its subfolders, and "." for its own files. A layer may include only the
 # layers before it. A subfolder with subfolders has a row of its own, such as "core/replica". Tests are exempt.
 LAYERS = {
-    "sim": ["world", "history", "plan", "transport", "oracles", "page", "cluster", "clients", "faults", "run", "tools",
-            "shrink"],
+    "sim": ["world", "history", "plan", "transport", "oracles", "page", "cluster", "clients", "faults", "run", "crowd",
+            "tools", "shrink"],
     "sim/oracles": [".", "models", "raft", "membership", "storage", "liveness", "calls", "auth", "kv", "watch", "lease",
                     "lock", "memory", "archive", "suite"],
     "api": ["accounting", "grpc", "calls", "locks", "http", "json", "keys", "console", "routes", "http2", ".",

@@ -17,6 +17,7 @@ int print_panels(const Options& options);
 int print_hashes(const Options& options);
 
 int run_swarm(const Options& options);
+int run_crowds(const Options& options);
 int shrink_run(const Options& options);
 int report_run(const Options& options);
 int compare_runs(const Options& options);

@@ -1,5 +1,6 @@
 #include "sim/tools/options.h"
 
+#include <span>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -31,8 +32,11 @@ void read_which_run(cli::Arguments& flags, Options& options) {
   options.is_speed = flags.is_on("speed");
   options.plan_path = path_flag(flags, "plan");
   const int runs = flags.has("seed") + flags.has("plan") + options.is_speed;
-  if (runs != 1 && flags.operands.empty() && flags.command->name != "swarm")
+  if (flags.command->name == "crowd") {
+    if (flags.has("seed") == flags.has("seeds")) flags.refuse("name the runs with either --seed or --seeds");
+  } else if (runs != 1 && flags.operands.empty() && flags.command->name != "swarm") {
     flags.refuse("name one run, with --seed, --plan or --speed");
+  }
   if (runs > 0 && !flags.operands.empty() && flags.command->name == "shrink")
     flags.refuse("name either a run or traces");
   for (const char* name : {"members", "profile", "calm", "set", "print-plan"}) {
@@ -49,6 +53,32 @@ void read_which_run(cli::Arguments& flags, Options& options) {
     if (const std::string wrong = read_plan(setting, plan); !wrong.empty()) flags.refuse("--set: " + wrong);
     if (plan.seed != fixed.seed || plan.members != fixed.members || plan.newcomers != fixed.newcomers)
       flags.refuse("--set cannot change the seed, the members or the newcomers; use --seed or --members");
+  }
+}
+
+/// The place of the flag's value among `names`.
+template <typename Kind>
+std::optional<Kind> kind_flag(cli::Arguments& flags, std::string_view name, std::span<const std::string_view> names) {
+  if (!flags.has(name)) return std::nullopt;
+  std::string wanted;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (names[i] == flags.text(name)) return static_cast<Kind>(i);
+    wanted += (i == 0 ? "" : i + 1 == names.size() ? " or " : ", ") + std::string(names[i]);
+  }
+  flags.demand(false, name, wanted);
+  return std::nullopt;
+}
+
+void read_mix(cli::Arguments& flags, Options& options) {
+  crowd::Mix& mix = options.mix;
+  if (flags.has("memory-mib")) mix.memory_mib = flags.number("memory-mib", 128, 65'536);
+  if (flags.has("neighbours")) mix.neighbours = flags.number("neighbours", 0, 20'000);
+  if (flags.has("value-bytes")) mix.value_bytes = flags.number("value-bytes", 200'000, 1'570'000);
+  mix.pace = kind_flag<crowd::Pace>(flags, "pace", std::span(crowd::pace_names).first(3));
+  mix.work = kind_flag<crowd::Work>(flags, "work", std::span(crowd::work_names).first(5));
+  mix.route = kind_flag<crowd::Route>(flags, "route", crowd::route_names);
+  for (const std::string name : {"memory-mib", "neighbours", "value-bytes", "pace", "work", "route"}) {
+    if (flags.has(name)) options.mix_words += " --" + name + " " + flags.text(name);
   }
 }
 
@@ -82,6 +112,7 @@ void read_trace_flags(cli::Arguments& flags, Options& options) {
 Options options_of(cli::Arguments& flags) {
   Options options;
   read_which_run(flags, options);
+  read_mix(flags, options);
   read_trace_flags(flags, options);
   if (flags.has("until") && flags.command->name != "replay")
     options.until = Instant() + flags.duration("until", "1ns", "10000d");

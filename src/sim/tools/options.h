@@ -11,6 +11,7 @@
 
 #include "cli/arguments.h"
 #include "core/base/time.h"
+#include "sim/crowd/plan.h"
 #include "sim/plan/plan.h"
 
 namespace metastore::sim {
@@ -53,6 +54,10 @@ struct Options {
   std::string metrics_path;
   std::string faults_path;
   std::map<std::string, std::string, std::less<>> asked;  ///< The question of `explain`, --from and --to, as typed.
+
+  // For crowds.
+  crowd::Mix mix;
+  std::string mix_words;  ///< The flags that gave `mix`, each after a space.
 
   // For commands with several runs.
   bool is_twice = false;

@@ -65,6 +65,8 @@ class Connection {
   /// Written bytes that the system still holds, and received ones that were not read. Each is a system call.
   virtual std::uint64_t unsent_bytes() const { return 0; }
   virtual std::uint64_t unread_bytes() const { return 0; }
+  /// The part of the write under way that the system has not taken yet.
+  virtual std::uint64_t unwritten_bytes() const { return 0; }
   /// Makes the destruction drop the unsent bytes (TCP RST). Otherwise the system keeps them for minutes.
   virtual void discard_on_close() {}
   /// For log lines: "127.0.0.1:52812".
