@@ -56,7 +56,8 @@ void Http1Exchanges::pass_response(std::uint64_t bytes_max) {
   if (parts.sends_away) return http1_.end_response(false);
   if (parts.end == ResponseParts::End::whole) return http1_.respond(*parts.head);
   if (parts.head) http1_.begin_response(*parts.head);
-  for (const std::string& chunk : parts.chunks) http1_.send(chunk);
+  for (const std::string& chunk : parts.chunks)
+    http1_.send(chunk, &chunk == &parts.chunks.back() ? parts.following_bytes : 0);
   if (!exchange_) http1_.end_response(parts.end == ResponseParts::End::complete);
 }
 

@@ -386,6 +386,7 @@ void CallTable::stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& 
       call->sink->send_bundle(call->tag, parts);
     } else if (chunk.message_bytes > 0) {
       on_sent(*call, 1, chunk.message_bytes, parts.subspan(parts.empty() ? 0 : 1));
+      if (chunk.events_text_bytes > 0) call->sink->announce_events(call->tag, chunk.events_text_bytes);
       call->sink->send(call->tag, chunk.message_bytes, parts);
     } else {
       call->sink->send(call->tag, std::nullopt, parts);

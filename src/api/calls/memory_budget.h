@@ -35,6 +35,8 @@ inline Use use_of(Pool pool) {
 
 /// The memory of an open call without its messages, and with the strings of its headers.
 inline constexpr std::uint64_t open_call_bytes = 2'048;
+/// One HTTP/2 frame. A connection that holds no more is light: it is never full, and delays no other.
+inline constexpr std::uint64_t light_bytes = 16'384;
 
 template <typename T>
 class PerPool {

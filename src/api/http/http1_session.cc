@@ -144,13 +144,19 @@ void Http1Session::begin_response(const HttpResponse& head) {
   append_head(head);
 }
 
-void Http1Session::send(std::string_view part) {
+void Http1Session::send(std::string_view part, std::uint64_t following_bytes) {
   if (part.empty()) return;
+  const bool begins = !std::exchange(is_within_chunk_, following_bytes > 0);
+  const std::uint64_t size = part.size() + following_bytes;
+  // Otherwise the end of a long chunk would double the buffer.
+  if (out_.empty()) out_.reserve(part.size() + 32);
   if (is_web_socket()) {
-    const bool ends_message = part.ends_with('\n');
-    web_socket_.send(part.substr(0, part.size() - ends_message), ends_message, out_);
+    if (web_socket_.is_closed()) return;
+    if (begins) WebSocket::begin_frame(size - 1, out_);
+    out_.append(part.substr(0, part.size() - (following_bytes == 0)));
   } else if (framing_ == Framing::chunks) {
-    out_.append(hexadecimal(part.size())).append("\r\n").append(part).append("\r\n");
+    if (begins) out_.append(hexadecimal(size)).append("\r\n");
+    out_.append(part).append(following_bytes == 0 ? "\r\n" : "");
   } else {
     out_.append(part);
   }
@@ -158,7 +164,7 @@ void Http1Session::send(std::string_view part) {
 
 void Http1Session::end_response(bool is_complete) {
   if (framing_ == Framing::chunks && is_complete) out_ += "0\r\n\r\n";
-  if (is_web_socket()) web_socket_.close(out_);
+  if (is_web_socket() && !is_within_chunk_) web_socket_.close(out_);
   framing_ = Framing::length;
   request_open_ = false;
   if (keep_alive_ && is_complete) return;
@@ -169,6 +175,8 @@ void Http1Session::end_response(bool is_complete) {
 
 std::optional<std::string> Http1Session::take_messages() {
   std::string messages;
+  // The answer to a ping must not interrupt a frame.
+  if (is_within_chunk_) return messages;
   BytesView unread = in_;
   web_socket_.read(unread, messages, out_);
   in_.erase(0, in_.size() - unread.size());

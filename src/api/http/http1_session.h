@@ -32,8 +32,9 @@ class Http1Session {
 
   /// Begins a response of unknown length, without its body. With status 101 the connection becomes a WebSocket.
   void begin_response(const HttpResponse& head);
-  /// Sends `part` as one chunk, or as one message without its line end.
-  void send(std::string_view part);
+  /// Sends `part` as one chunk, or as one message without its line end. With `following_bytes`, later calls bring the
+  /// rest of that line.
+  void send(std::string_view part, std::uint64_t following_bytes = 0);
   /// An incomplete response ends the connection without a last chunk, so that the client sees the failure.
   void end_response(bool is_complete);
   bool is_web_socket() const { return framing_ == Framing::web_socket; }
@@ -77,6 +78,7 @@ class Http1Session {
   std::size_t out_at_ = 0;  ///< The bytes before it are written.
   Framing framing_ = Framing::length;
   WebSocket web_socket_{options_.body_bytes_max()};
+  bool is_within_chunk_ = false;
   bool knows_chunks_ = true;  ///< The open request is not of HTTP/1.0.
   bool head_only_ = false;    ///< The open request's method is HEAD.
   bool keep_alive_ = true;

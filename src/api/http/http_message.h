@@ -47,6 +47,7 @@ struct ResponseParts {
 
   std::optional<HttpResponse> head;
   std::vector<std::string> chunks;
+  std::uint64_t following_bytes = 0;  ///< The last chunk continues in later parts, with the rest of its line.
   End end = End::none;
   bool has_begun = false;   ///< Chunks may follow. The head is here, or was taken before.
   bool sends_away = false;  ///< The response is an error, and the client should turn to another member.

@@ -46,12 +46,15 @@ std::optional<FrameHead> read_frame_head(BytesView in) {
   return head;
 }
 
-void append_frame(Opcode opcode, std::string_view payload, std::string& out, bool is_final = true) {
-  const std::uint64_t size = payload.size();
+void append_frame_head(Opcode opcode, std::uint64_t size, std::string& out) {
   int length_bytes = size > 0xffff ? 8 : size > short_payload_bytes_max ? 2 : 0;
-  out += static_cast<char>((is_final ? 0x80 : 0) | static_cast<unsigned>(opcode));
+  out += static_cast<char>(0x80 | static_cast<unsigned>(opcode));
   out += static_cast<char>(length_bytes == 8 ? 127 : length_bytes == 2 ? 126 : size);
   while (length_bytes-- > 0) out += static_cast<char>(size >> (8 * length_bytes));
+}
+
+void append_frame(Opcode opcode, std::string_view payload, std::string& out) {
+  append_frame_head(opcode, payload.size(), out);
   out += payload;
 }
 
@@ -102,9 +105,8 @@ void WebSocket::read(BytesView& in, std::string& messages, std::string& out) {
   }
 }
 
-void WebSocket::send(std::string_view text, bool ends_message, std::string& out) {
-  const bool continues = std::exchange(is_within_message_, !ends_message);
-  if (!is_closed_) append_frame(continues ? Opcode::continuation : Opcode::text, text, out, ends_message);
+void WebSocket::begin_frame(std::uint64_t text_bytes, std::string& out) {
+  append_frame_head(Opcode::text, text_bytes, out);
 }
 
 void WebSocket::close(CloseCode code, std::string& out) {

@@ -26,7 +26,8 @@ class WebSocket {
 
   /// Removes complete frames from the front of `in`, and appends each complete message to `messages` as a line.
   void read(BytesView& in, std::string& messages, std::string& out);
-  void send(std::string_view text, bool ends_message, std::string& out);
+  /// The caller appends the text. A message is one frame, because some clients take each frame as a message.
+  static void begin_frame(std::uint64_t text_bytes, std::string& out);
   void close(std::string& out) { close(CloseCode::normal, out); }
   /// Nothing more is read or sent.
   bool is_closed() const { return is_closed_; }
@@ -40,7 +41,6 @@ class WebSocket {
   std::uint64_t message_bytes_max_;
   std::string message_;  ///< The fragments so far.
   bool expects_continuation_ = false;
-  bool is_within_message_ = false;  ///< Of those that are sent.
   bool is_closed_ = false;
 };
 

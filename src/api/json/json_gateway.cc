@@ -11,6 +11,10 @@
 namespace metastore::api {
 namespace {
 
+/// Around each message of a stream.
+constexpr std::string_view result_begin = R"({"result":)";
+constexpr std::string_view result_end = "}\n";
+
 constexpr JsonRoute routes[] = {
     {"kv/range", "/etcdserverpb.KV/Range"},
     {"kv/put", "/etcdserverpb.KV/Put"},
@@ -122,20 +126,31 @@ Result<Bytes, GrpcStatus> JsonCall::take_request() {
 Result<bool, GrpcStatus> JsonCall::write(BytesView fields, bool ends_message, HttpResponse& response,
                                          std::size_t bytes_max) {
   response.content_type = json_text;
-  if (rpc_.streams_responses) {
-    if (!std::exchange(is_within_message_, !ends_message)) response.body += R"({"result":)";
-    writer_.add(fields);
-    writer_.write(response.body, std::string::npos);
-    if (!ends_message) return true;
-    std::exchange(writer_, JsonWriter(rpc_.response)).end(response.body);
-    response.body += "}\n";
-    return true;
-  }
+  if (rpc_.streams_responses && !std::exchange(is_within_message_, true)) response.body += result_begin;
   if (!writer_.has_input()) writer_.add(fields);
   writer_.write(response.body, bytes_max);
   if (writer_.has_input()) return false;
-  if (ends_message) writer_.end(response.body);
+  if (!ends_message) return true;
+  writer_.end(response.body);
+  if (!rpc_.streams_responses) return true;
+  writer_ = JsonWriter(rpc_.response);
+  is_within_message_ = false;
+  response.body += result_end;
   return true;
+}
+
+std::uint64_t JsonCall::text_bytes(std::span<const BytesView> parts, std::uint64_t events_text_bytes) const {
+  JsonWriter writer(rpc_.response);
+  std::uint64_t bytes = result_begin.size() + result_end.size();
+  // The bracket takes the place of the last event's comma.
+  if (events_text_bytes > 0) bytes += std::string_view(R"(,"events":[)").size() + events_text_bytes;
+  for (const BytesView fields : parts) {
+    writer.add(fields);
+    bytes += writer.skip();
+  }
+  std::string end;
+  writer.end(end);
+  return bytes + end.size();
 }
 
 HttpResponse JsonCall::error_response(const GrpcStatus& status) const {

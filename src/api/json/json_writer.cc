@@ -81,7 +81,9 @@ void JsonWriter::add(BytesView fields) {
 
 void JsonWriter::write(std::string& out, std::size_t bytes_max) {
   while (has_input_ && out.size() < bytes_max) {
-    if (levels_.size() > 1 && levels_.back().end == position_) {
+    if (!value_.empty()) {
+      write_value(out, bytes_max);
+    } else if (levels_.size() > 1 && levels_.back().end == position_) {
       close_level(out);
     } else if (input_.empty()) {
       has_input_ = false;
@@ -89,6 +91,24 @@ void JsonWriter::write(std::string& out, std::size_t bytes_max) {
       write_field(out);
     }
   }
+}
+
+void JsonWriter::write_value(std::string& out, std::size_t bytes_max) {
+  // Base64 pads only after a multiple of three bytes.
+  const BytesView piece = value_.substr(0, ((bytes_max - out.size()) / 4 + 1) * 3);
+  value_.remove_prefix(piece.size());
+  out += encode_base64(piece);
+  if (value_.empty()) out += '"';
+}
+
+std::uint64_t JsonWriter::skip() {
+  std::uint64_t bytes = 0;
+  for (std::string text; has_input_; text.clear()) {
+    write(text, 1);
+    bytes += text.size() + (value_.empty() ? 0 : (value_.size() + 2) / 3 * 4 + 1);
+    value_ = {};
+  }
+  return bytes;
 }
 
 void JsonWriter::write_field(std::string& out) {
@@ -119,6 +139,11 @@ void JsonWriter::write_field(std::string& out) {
     out += field.is_repeated ? ":[" : ":";
   }
   level.last = &field;
+  if (field.kind == FieldKind::bytes && !value.bytes().empty()) {
+    out += '"';
+    value_ = value.bytes();
+    return;
+  }
   if (field.kind != FieldKind::message) return append_scalar(out, field, value);
   levels_.push_back({.type = field.message, .end = position_ + value_or_length});
 }

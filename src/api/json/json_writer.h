@@ -1,6 +1,6 @@
 // Converts a response from protobuf to JSON, by the tables of schema.h and with the spelling of etcd's gateway: names
 // as in the .proto files, 64-bit numbers in quotes, bytes in base64, enumerations by name, and no zeros. It can pause
-// between any two fields, so a large response never exists as one text.
+// between any two fields and within a long value, so a large response never exists as one text.
 #ifndef METASTORE_API_JSON_JSON_WRITER_H_
 #define METASTORE_API_JSON_JSON_WRITER_H_
 
@@ -28,6 +28,8 @@ class JsonWriter {
   bool has_input() const { return has_input_; }
   /// Appends to `out` until the input is used up, or `out` has reached `bytes_max`.
   void write(std::string& out, std::size_t bytes_max);
+  /// Uses up the input, and returns how much write() would have appended. It encodes no long value.
+  std::uint64_t skip();
   /// Ends the message. Requires: !has_input().
   void end(std::string& out) { close_level(out); }
 
@@ -39,11 +41,13 @@ class JsonWriter {
   };
 
   void write_field(std::string& out);
+  void write_value(std::string& out, std::size_t bytes_max);
   void close_level(std::string& out);
 
   absl::InlinedVector<Level, 4> levels_;  ///< The message, and the open ones within it.
   Bytes merged_;                          ///< The input, if its headers had to be merged.
   BytesView input_;
+  BytesView value_;             ///< The rest of a field of bytes, whose text has begun.
   std::uint64_t position_ = 0;  ///< Of the input, in the message.
   bool has_input_ = false;
 };

@@ -1,17 +1,20 @@
 #include "api/routes/http_call.h"
 
+#include <algorithm>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "api/grpc/rpc.h"
 #include "api/http/query.h"
 #include "api/http/web_socket.h"
 #include "api/routes/http_access.h"
+#include "core/base/overloaded.h"
 #include "core/kv/wire.h"
 
 namespace metastore::api {
 
-/// A larger message of a stream is converted and sent in pieces.
+/// For the key API, a larger message is converted in pieces.
 constexpr std::size_t whole_message_bytes_max = 4 << 20;
 
 /// An event with a long record comes in several parts.
@@ -113,7 +116,7 @@ void HttpCall::send(port::CallTag, std::optional<std::uint64_t> message_bytes, s
   }
   if (message_bytes) expected_bytes_ = *message_bytes;
   // The conversion needs whole fields, but a list has the length of a long record and its bytes in two parts.
-  if (parts.size() > 1 && rpc_.path.starts_with("/etcdserverpb.KV/")) {
+  if (parts.size() > 1 && method_ != kv::Method::watch) {
     std::string fields;
     for (const Bytes& part : parts) fields += part.view();
     parts = parts.first(1);
@@ -123,7 +126,7 @@ void HttpCall::send(port::CallTag, std::optional<std::uint64_t> message_bytes, s
     if (part.empty() && message_bytes != 0U) continue;
     expected_bytes_ -= part.size();
     unsent_bytes_ += part.size();
-    parts_.push_back({QueuedBytes(std::move(part), &account_), expected_bytes_ == 0});
+    parts_.push_back({QueuedBytes(std::move(part), &account_), expected_bytes_, std::exchange(announced_bytes_, 0)});
   }
   on_ready_.run();
 }
@@ -158,12 +161,13 @@ void HttpCall::drop_parts() {
 
 void HttpCall::write(std::uint64_t bytes_max) {
   std::uint64_t drained_bytes = 0;
-  while (!parts_.empty() && drained_bytes < bytes_max && convert_part(bytes_max)) {
+  // A short line is finished at once.
+  const auto has_room = [&] { return drained_bytes < bytes_max || (is_within_line_ && line_bytes_ == 0); };
+  while (!parts_.empty() && has_room() && convert_part(bytes_max)) {
     drained_bytes += parts_.front().bytes.size();
     unsent_bytes_ -= parts_.front().bytes.size();
     parts_.pop_front();
-    // Clients such as etcd3gw parse each chunk as one message.
-    if (rpc_.streams_responses && holds_alternative<JsonCall>(format_)) send_body();
+    if (rpc_.streams_responses && holds_alternative<JsonCall>(format_) && !is_within_line_) send_body();
   }
   if (id_ && drained_bytes > 0) calls_.on_drained({*id_, drained_bytes});
   if (parts_.empty() && status_) return end_response();
@@ -172,16 +176,44 @@ void HttpCall::write(std::uint64_t bytes_max) {
   send_body();
 }
 
+std::uint64_t HttpCall::long_line_bytes(const JsonCall& json) const {
+  const Part& first = parts_.front();
+  std::vector<BytesView> parts = {first.bytes.view()};
+  if (first.events_text_bytes > 0) return json.text_bytes(parts, first.events_text_bytes);
+  // Every other message arrives whole.
+  for (auto part = parts_.begin(); !part->ends_message(); parts.push_back(part->bytes.view()))
+    ASSERT(++part != parts_.end());
+  return json.text_bytes(parts);
+}
+
+Result<bool, GrpcStatus> HttpCall::convert_to_line(JsonCall& json, std::uint64_t bytes_max) {
+  const Part& part = parts_.front();
+  const bool is_long = part.events_text_bytes > 0 || part.bytes.size() + part.left_bytes > light_bytes;
+  if (!std::exchange(is_within_line_, true) && is_long) line_bytes_ = long_line_bytes(json);
+  auto is_finished =
+      json.write(part.bytes.view(), part.ends_message(), response_, line_bytes_ > 0 ? bytes_max : UINT64_MAX);
+  is_within_line_ = !is_finished || !is_finished.value() || !part.ends_message();
+  ASSERT(line_bytes_ == 0 || is_within_line_ == (response_.body.size() < line_bytes_));
+  return is_finished;
+}
+
+Result<bool, GrpcStatus> HttpCall::convert_to_events(KeyCall& keys) {
+  const Part& part = parts_.front();
+  message_.append(part.bytes.view());
+  if (!part.ends_message() && (message_.size() < whole_message_bytes_max || !are_whole_fields(message_))) return true;
+  auto is_finished = keys.write(message_, part.ends_message(), response_, UINT64_MAX);
+  std::string().swap(message_);
+  return is_finished;
+}
+
 bool HttpCall::convert_part(std::uint64_t bytes_max) {
   const Part& part = parts_.front();
-  BytesView fields = part.bytes.view();
-  if (rpc_.streams_responses) {
-    fields = message_.append(fields);
-    if (!part.ends_message && (message_.size() < whole_message_bytes_max || !are_whole_fields(fields))) return true;
-  }
-  const auto is_finished =
-      visit([&](auto& format) { return format.write(fields, part.ends_message, response_, bytes_max); }, format_);
-  std::string().swap(message_);
+  const Overloaded to_stream{[&](JsonCall& json) { return convert_to_line(json, bytes_max); },
+                             [&](KeyCall& keys) { return convert_to_events(keys); }};
+  const auto to_body = [&](auto& format) {
+    return format.write(part.bytes.view(), part.ends_message(), response_, bytes_max);
+  };
+  const auto is_finished = rpc_.streams_responses ? visit(to_stream, format_) : visit(to_body, format_);
   if (is_finished) return is_finished.value();
   fail(is_finished.error());
   drop_parts();
@@ -190,6 +222,7 @@ bool HttpCall::convert_part(std::uint64_t bytes_max) {
 
 void HttpCall::send_body() {
   if (response_.body.empty()) return;
+  out_.following_bytes = line_bytes_ = left_of(line_bytes_, response_.body.size());
   out_.chunks.push_back(std::exchange(response_.body, {}));
   if (!out_.has_begun) out_.begin(response_);
 }
@@ -201,9 +234,12 @@ void HttpCall::end_response() {
     out_.sends_away = is_sent_away_ && holds_alternative<JsonCall>(format_);
     return out_.set_whole(std::move(response_));
   }
-  if (!is_ok) response_.body += visit([this](const auto& format) { return format.error_part(*status_); }, format_);
+  // Nothing else may follow half a line.
+  if (!is_ok && !is_within_line_)
+    response_.body += visit([this](const auto& format) { return format.error_part(*status_); }, format_);
   send_body();
-  out_.end = is_ok || rpc_.streams_responses ? ResponseParts::End::complete : ResponseParts::End::broken;
+  out_.end =
+      is_ok || (rpc_.streams_responses && !is_within_line_) ? ResponseParts::End::complete : ResponseParts::End::broken;
 }
 
 std::uint64_t HttpCall::held_bytes() const {

@@ -54,10 +54,14 @@ class HttpCall final : public port::CallSink {
  private:
   struct Part {
     QueuedBytes bytes;
-    bool ends_message = false;
+    std::uint64_t left_bytes = 0;         ///< Of its message, after this part.
+    std::uint64_t events_text_bytes = 0;  ///< As announced for the message that it begins.
+
+    bool ends_message() const { return left_bytes == 0; }
   };
 
   void send(port::CallTag, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) override;
+  void announce_events(port::CallTag, std::uint64_t text_bytes) override { announced_bytes_ = text_bytes; }
   void finish(port::CallTag, std::optional<ErrorCode> error, BytesView detail) override;
 
   void call_unary(StoreRequest request);
@@ -66,8 +70,13 @@ class HttpCall final : public port::CallSink {
   void send_on_stream(Bytes request);
   void fail(GrpcStatus status);
   void drop_parts();
-  /// False if the first part is not finished.
+  /// Clients parse each chunk or frame of a JSON stream as one message. Watchers share the parts of a long message, so
+  /// it is converted one write at a time, and its size is computed first.
+  std::uint64_t long_line_bytes(const JsonCall& json) const;
+  /// Each returns false if the first part is not finished.
   bool convert_part(std::uint64_t bytes_max);
+  Result<bool, GrpcStatus> convert_to_line(JsonCall& json, std::uint64_t bytes_max);
+  Result<bool, GrpcStatus> convert_to_events(KeyCall& keys);
   void send_body();
   void end_response();
 
@@ -88,7 +97,10 @@ class HttpCall final : public port::CallSink {
   std::deque<Part> parts_;
   std::uint64_t unsent_bytes_ = 0;                    ///< Of `parts_`.
   std::uint64_t expected_bytes_ = 0;                  ///< Of the message that is arriving.
-  std::string message_;                               ///< The first parts of a stream's message.
+  std::uint64_t announced_bytes_ = 0;                 ///< For the next message.
+  bool is_within_line_ = false;                       ///< A message of a JSON stream is converted in part.
+  std::uint64_t line_bytes_ = 0;                      ///< What is not sent yet of the text of a long message.
+  std::string message_;                               ///< The first parts of a message for a watcher of the key API.
   HttpResponse response_{.content_type = json_text};  ///< Its body is what was converted and not sent.
 };
 

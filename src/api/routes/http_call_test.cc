@@ -8,7 +8,10 @@
 #include "api/json/json_gateway.h"
 #include "api/json/json_reader.h"
 #include "api/json/json_writer.h"
+#include "api/testing/frames.h"
 #include "api/testing/test_member.h"
+#include "core/base/base64.h"
+#include "core/base/text.h"
 #include "core/kv/message.h"
 
 namespace metastore::api::http_call_test {
@@ -122,6 +125,48 @@ TEST_CASE("a JSON watch may be silent for days, gets credit only as its client r
   member.settle();
   member.close(socket);
   CHECK(member.inbox.stream_events == std::vector<Event>{StreamDrained{id, 2}, StreamDrained{id, 4}, StreamClosed{id}});
+}
+
+TEST_CASE("JSON watchers share a long event, and each gets it as one chunk or one frame") {
+  const std::string value(1'000'001, 'v');
+  const Bytes record = kv::build_message([&](auto& out) { out.text(5, value); });
+  const Bytes head = kv::build_message([&](auto& out) {
+    out.open(11, record.size() + 4);
+    out.open(2, record.size());
+  });
+  const std::string text = R"({"result":{"events":[{"kv":{"value":")" + encode_base64(value) + R"("}}]}})";
+  testing::TestMember member({.limits = {.connection_write_bytes = 10'000}});
+  testing::FakeSocket& plain = member.connect();
+  member.exchange(plain, http_post("/v3/watch", "{}"));
+  testing::FakeSocket& web = member.connect();
+  member.exchange(web,
+                  "GET /v3/watch HTTP/1.1\r\nHost: a\r\nUpgrade: websocket\r\nSec-WebSocket-Key: a\r\n"
+                  "Sec-WebSocket-Version: 13\r\n\r\n");
+  member.exchange(web, std::string("\x81\x82\0\0\0\0{}", 8));
+  const std::uint64_t bytes = head.size() + record.size();
+  member.gateway.stream({{RequestId(1), bytes, {head, record}}, {RequestId(2), bytes, {head, record}}}, {});
+  member.loop.settle();
+  CHECK(member.gateway.budget().bytes(Pool::answers) < bytes + 50'000);
+  // Its pong must wait for the end of the frame.
+  const std::string frames = member.exchange(web, std::string("\x89\x80\0\0\0\0", 6));
+  const std::string length = std::string(4, '\0') + http2::number_bytes(text.size());
+  CHECK((frames == "\x81\x7f" + length + text + std::string("\x8a\0", 2)));
+  CHECK(plain.take().ends_with("\r\n\r\n" + hexadecimal(text.size() + 1) + "\r\n" + text + "\n\r\n"));
+}
+
+TEST_CASE("a stream that fails within a frame sends nothing more") {
+  testing::TestMember member;
+  testing::FakeSocket& web = member.connect();
+  member.exchange(web,
+                  "GET /v3/watch HTTP/1.1\r\nHost: a\r\nUpgrade: websocket\r\nSec-WebSocket-Key: a\r\n"
+                  "Sec-WebSocket-Version: 13\r\n\r\n");
+  member.exchange(web, std::string("\x81\x82\0\0\0\0{}", 8));
+  const Bytes head = kv::build_message([](auto& out) { out.varint(2, 7); });
+  member.gateway.stream({{.id = RequestId(1), .message_bytes = 50, .parts = {head}, .events_text_bytes = 60}}, {});
+  member.gateway.stream({}, {{RequestId(1), ErrorCode::compacted}});
+  CHECK(member.exchange(web) ==
+        "\x81\x62"
+        R"({"result":{"watch_id":"7")");
 }
 
 TEST_CASE("hosts and origins that are not allowed reach no key") {

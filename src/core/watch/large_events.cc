@@ -13,12 +13,14 @@ LargeEvents::LargeEvents(const Watcher& watcher, Revision revision, bool has_pre
       has_previous_(has_previous),
       fragment_bytes_max_(fragment_bytes_max) {}
 
-void LargeEvents::add(std::int64_t sub, std::uint64_t event_bytes) {
+void LargeEvents::add(std::int64_t sub, std::uint64_t event_bytes, std::uint64_t text_bytes) {
   ++size_;
   if (spans_.empty() || spans_.back().end != sub) spans_.push_back({sub, sub});
   ++spans_.back().end;
   if (fragments_.empty() || fragments_.back() + event_bytes >= fragment_bytes_max_) fragments_.push_back(0);
   fragments_.back() += event_bytes;
+  texts_.resize(fragments_.size());
+  texts_.back() += text_bytes;
 }
 
 void LargeEvents::seal(const kv::Header& header, Revision revision) {
@@ -58,6 +60,8 @@ Response LargeEvents::read(const mvcc::Store& store, std::uint64_t bytes_max) {
   const Events events = next_events(store, bytes_max);
   Response part{stream_, 0, {}};
   if (bytes_left_ == 0) {
+    // The trace of an earlier version has no texts.
+    if (next_fragment_ < texts_.size()) part.events_text_bytes = texts_[next_fragment_];
     bytes_left_ = fragments_[next_fragment_++];
     part.parts.push_back(
         encode(header_, current_, {.watch_id = watch_id_, .fragment = next_fragment_ < fragments_.size()}));

@@ -1,5 +1,6 @@
 // The events of one large revision for one watcher. They are one message, or fragments, and gRPC sends the length of a
-// message first. So a first pass notes their places and sizes, and a second one encodes them as the client reads them.
+// message first, as do HTTP's chunks and WebSocket's frames. So a first pass notes their places and sizes, and a second
+// one encodes them as the client reads them.
 #ifndef METASTORE_CORE_WATCH_LARGE_EVENTS_H_
 #define METASTORE_CORE_WATCH_LARGE_EVENTS_H_
 
@@ -23,7 +24,7 @@ class LargeEvents {
   std::uint64_t size() const { return size_; }
 
   /// The first pass: the next event is change number `sub` of the revision.
-  void add(std::int64_t sub, std::uint64_t event_bytes);
+  void add(std::int64_t sub, std::uint64_t event_bytes, std::uint64_t text_bytes);
   /// Ends the first pass. All messages get this header.
   void seal(const kv::Header& header, Revision revision);
 
@@ -54,13 +55,14 @@ class LargeEvents {
   std::uint64_t size_ = 0;
   std::vector<Span> spans_;
   std::vector<std::uint64_t> fragments_;  ///< The bytes of the events of each message.
+  std::vector<std::uint64_t> texts_;      ///< The same as JSON.
   kv::Header header_;
   Revision current_;  ///< Of the header.
   std::size_t next_span_ = 0;
   std::size_t next_fragment_ = 0;
   std::uint64_t bytes_left_ = 0;  ///< Of the message under way.
   METASTORE_FIELDS(stream_, watch_id_, revision_, has_previous_, fragment_bytes_max_, size_, spans_, fragments_,
-                   header_, current_, next_span_, next_fragment_, bytes_left_);
+                   header_, current_, next_span_, next_fragment_, bytes_left_, texts_);
 };
 
 }  // namespace metastore::watch

@@ -1,5 +1,7 @@
 #include "core/watch/surveys.h"
 
+#include <array>
+
 namespace metastore::watch {
 
 std::uint64_t fragment_bytes_max(const Watcher& watcher, const Limits& limits) {
@@ -55,12 +57,16 @@ bool Surveys::advance(Survey& survey, const mvcc::Store& store, WatcherState sta
     is_read = cost < cost_max;
     if (!is_read) return false;
     cost += record_cost;
-    const std::uint64_t plain_bytes = event_size(record, mvcc::Record());
-    const std::uint64_t full_bytes = event_size(record, previous_of(store, record, survey.pinned < revision));
+    // Each pair is for watchers without and with previous values.
+    const mvcc::Record previous = previous_of(store, record, survey.pinned < revision);
+    const std::array bytes = {event_size(record, mvcc::Record()), event_size(record, previous)};
+    std::array<std::uint64_t, 2> text_bytes = {};
     watchers_.index().visit(record.key(), [&](Watcher& watcher) {
       ++cost;
       if (watcher.state != state || !watcher.wants(record, revision)) return;
-      events_of(survey, watcher).add(survey.next.sub, watcher.prev_kv ? full_bytes : plain_bytes);
+      std::uint64_t& text = text_bytes[watcher.prev_kv];
+      if (text == 0) text = event_text_size(record, watcher.prev_kv ? previous : mvcc::Record());
+      events_of(survey, watcher).add(survey.next.sub, bytes[watcher.prev_kv], text);
     });
     return true;
   });

@@ -1,5 +1,6 @@
 #include "core/watch/watcher.h"
 
+#include "core/base/encoder.h"
 #include "core/kv/message.h"
 #include "core/proto/field_numbers.h"
 
@@ -13,6 +14,31 @@ void write_event(auto& out, mvcc::Record record, mvcc::Record previous, const au
     write(proto::Event::kv, record);
     if (previous) write(proto::Event::prev_kv, previous);
   });
+}
+
+/// Of `"name":"text",`. JSON leaves out an empty text, and the number 0.
+std::uint64_t member_size(std::string_view name, std::uint64_t text_bytes) {
+  return text_bytes == 0 ? 0 : name.size() + text_bytes + 6;
+}
+std::uint64_t base64_size(std::uint64_t bytes) { return (bytes + 2) / 3 * 4; }
+std::uint64_t digits_of(std::int64_t number) {
+  std::uint64_t digits = number < 0 ? 1 : 0;
+  for (; number != 0; number /= 10) ++digits;
+  return digits;
+}
+
+/// Of `"name":{...},`.
+std::uint64_t record_text_size(std::string_view name, mvcc::Record record) {
+  const auto [before, after] = record.around_value();
+  // The field of the value has a tag of one byte, and its length.
+  const std::uint64_t field_bytes = left_of(record.size() - before.size() - after.size(), 1);
+  std::uint64_t value_bytes = left_of(field_bytes, 1);
+  while (value_bytes > 0 && value_bytes + varint_size(value_bytes) > field_bytes) --value_bytes;
+  return name.size() + 5 + member_size("key", base64_size(record.key().size())) +
+         member_size("create_revision", digits_of(record.create_revision().value())) +
+         member_size("mod_revision", digits_of(record.mod_revision().value())) +
+         member_size("version", digits_of(record.version())) + member_size("value", base64_size(value_bytes)) +
+         member_size("lease", digits_of(record.lease().value()));
 }
 
 }  // namespace
@@ -38,6 +64,11 @@ std::uint64_t event_size(mvcc::Record record, mvcc::Record previous) {
   write_event(out, record, previous,
               [&](std::uint32_t number, mvcc::Record one) { kv::write_record(out, number, one); });
   return out.size();
+}
+
+std::uint64_t event_text_size(mvcc::Record record, mvcc::Record previous) {
+  return 2 + member_size("type", record.tombstone() ? std::string_view("DELETE").size() : 0) +
+         record_text_size("kv", record) + (previous ? record_text_size("prev_kv", previous) : 0);
 }
 
 kv::Spliced encode_event(const mvcc::Store& store, mvcc::Record record, mvcc::Record previous) {

@@ -84,6 +84,8 @@ mvcc::Record previous_of(const mvcc::Store& store, mvcc::Record record, bool is_
 
 /// The size of one event as a field of a WatchResponse. `previous` is none unless it must be sent.
 std::uint64_t event_size(mvcc::Record record, mvcc::Record previous);
+/// Its size in the JSON of etcd's gateway, with a comma. It needs no value in memory.
+std::uint64_t event_text_size(mvcc::Record record, mvcc::Record previous);
 kv::Spliced encode_event(const mvcc::Store& store, mvcc::Record record, mvcc::Record previous);
 /// Each pair has a record and its previous one.
 kv::Spliced encode_events(const mvcc::Store& store, std::span<const std::pair<mvcc::Record, mvcc::Record>> events);
@@ -96,6 +98,7 @@ struct Response {
   std::vector<Bytes> parts;
   std::uint64_t events_hash = 0;         ///< Unless it is 0, it covers the events, whose shared values need no reading.
   std::vector<BundleShare> bundle = {};  ///< Unless it is empty, the parts are a bundle of `message_bytes`.
+  std::uint64_t events_text_bytes = 0;   ///< See Chunk.
 
   std::uint64_t size_bytes() const;
 };

@@ -25,6 +25,8 @@ class CallSink {
   /// `message_bytes` is the size of the message that begins with `parts`. Without it, the parts continue the last
   /// message. The sink may move the parts away.
   virtual void send(CallTag call, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) = 0;
+  /// Comes before the send() that begins a message, if that has Chunk::events_text_bytes.
+  virtual void announce_events(CallTag, std::uint64_t) {}
   /// Whether its messages have gRPC's length prefixes.
   virtual bool takes_bundles() const { return false; }
   /// Sends whole messages that have their prefixes already.   Requires: takes_bundles().

@@ -49,8 +49,11 @@ struct Chunk {
   std::uint64_t events_hash = 0;
   /// Unless it is empty, the parts are a whole bundle of `message_bytes`, and not a single message.
   std::vector<watch::BundleShare> bundle = {};
+  /// Unless it is 0, later chunks may continue this message, its first part is its head, and its events have this size
+  /// as JSON (watch::event_text_size).
+  std::uint64_t events_text_bytes = 0;
   bool operator==(const Chunk&) const = default;
-  // No decision depends on is_of_backup, records_hash, events_hash and bundle.
+  // No decision depends on is_of_backup, records_hash, events_hash, bundle and events_text_bytes.
   METASTORE_FIELDS(id, message_bytes, parts);
 };
 

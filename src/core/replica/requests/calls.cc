@@ -83,7 +83,8 @@ void Calls::send(std::vector<watch::Response> responses, Effects& effects) {
                               .message_bytes = response.message_bytes,
                               .parts = std::move(response.parts),
                               .events_hash = response.events_hash,
-                              .bundle = std::move(response.bundle)});
+                              .bundle = std::move(response.bundle),
+                              .events_text_bytes = response.events_text_bytes});
   }
 }
 
