@@ -1,10 +1,9 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
-#include <deque>
 
 #include "api/testing/test_member.h"
-#include "core/base/scheduler.h"
+#include "core/base/limit_line.h"
 #include "core/kv/message.h"
 
 namespace metastore::api::budget_test {
@@ -53,7 +52,25 @@ struct SmallMember : TestMember {
     loop.settle();
   }
   std::uint64_t held(Pool pool) { return gateway.budget().bytes(pool); }
-  std::string logged(std::size_t field) const { return get_as<std::string>(log.lines.at(0).fields.at(field).value); }
+  /// A client whose streams have this window gets a response of this size. Its connection's window is the default.
+  FakeSocket& add_reader(std::uint32_t window_bytes, std::size_t bytes) {
+    FakeSocket& socket = connect();
+    exchange(socket,
+             FrameWriter::preface() + FrameWriter::settings({{4, window_bytes}}) + FrameWriter().call(1, put, "a"));
+    answer_all(bytes);
+    settle();
+    return socket;
+  }
+  /// This field of each line about a limit.
+  std::vector<std::string> all_logged(std::size_t field) const {
+    std::vector<std::string> texts;
+    for (const LogLine& line : log.lines) {
+      if (line.message == limit_message) texts.push_back(get_as<std::string>(line.fields.at(field).value));
+    }
+    return texts;
+  }
+  std::string logged(std::size_t field) const { return all_logged(field).at(0); }
+  std::vector<std::string> causes() const { return all_logged(2); }
 
   std::vector<std::unique_ptr<TestClient>> clients;
 };
@@ -65,9 +82,10 @@ std::ptrdiff_t successes(const TestClient& client) {
 TEST_CASE("large requests wait for room, and small calls on the same connection pass them") {
   SmallMember member;
   TestClient& client = member.client();
-  for (int i = 0; i < 6; ++i) client.http2.call(put, filler(100'000), std::nullopt);
+  for (int i = 0; i < 6; ++i) client.http2.call(put, filler(150'000), std::nullopt);
   client.exchange();
   CHECK(member.inbox.requests.size() == 1);
+  CHECK(member.gateway.budget().has_waiting(Pool::requests));
   client.http2.call(put, Bytes::copy_of("small"), std::nullopt);
   client.exchange();
   CHECK(member.inbox.requests.back().message.view() == "small");
@@ -76,58 +94,93 @@ TEST_CASE("large requests wait for room, and small calls on the same connection 
   for (int i = 0; i < 20; ++i) {
     member.answer_all(0);
     client.exchange();
-    CHECK(member.held(Pool::reserved) <= budget_bytes / 4 + 100'000);
+    CHECK(member.held(Pool::requests) <= budget_bytes);
   }
   CHECK(successes(client) == 7);
-  CHECK(member.log.lines.empty());
+  CHECK(member.causes().empty());
+}
+
+TEST_CASE("a large request enters the log before the backlog of another connection") {
+  TestMember member;
+  TestClient busy(member);
+  for (int i = 0; i < 30; ++i) busy.http2.call(put, filler(1'000'000), std::nullopt);
+  busy.exchange();
+  TestClient other(member);
+  other.http2.call(put, filler(100'000), std::nullopt);
+  other.exchange();
+  REQUIRE(member.inbox.requests.size() == 3);
+  member.answer(RequestId(1), Bytes());
+  member.settle();
+  CHECK(member.inbox.requests.at(3).message.size() == 100'000);
+  member.close(busy.socket);
+  member.loop.settle();
+  CHECK(member.gateway.budget().bytes(Pool::requests) < 4'000'000);
 }
 
 TEST_CASE("a large write whose response waits for memory holds up no other large write") {
   SmallMember member;
   member.add_large_writers(2);
   REQUIRE(member.inbox.requests.size() == 1);
-  member.facts.executed = RequestId(1);
-  member.loop.advance(two_looks);
+  member.report(false, false, {RequestId(1)});
+  member.loop.settle();
   CHECK(member.inbox.requests.size() == 2);
 }
 
-TEST_CASE("many slow readers have their share before the replica must stop the answers of all clients") {
-  const Limits limits;
+TEST_CASE("a connection is full if it holds more than is left, or if much waits for its link") {
+  const Limits limits = limits_for_memory(1 << 30);
   MemoryBudget budget(limits);
+  const std::uint64_t mark = budget.level(Pool::answers).mark();
+  Account proxy(budget, 1, "");
+  proxy.add(Pool::answers, mark / 2 - 1);
+  CHECK(!proxy.update_fullness(false));
+  CHECK(proxy.update_fullness(true));
   {
-    Account lone(budget, 1, "");
-    lone.add(Pool::answers, budget.bytes_max(Pool::answers) / 2 - 1);
-    CHECK(lone.has_room(Pool::answers));
+    Account crowd(budget, 2, "");
+    crowd.add(Pool::answers, mark / 2 + 2);
+    CHECK(proxy.update_fullness(false));
+    CHECK(!budget.relieved());
+    Account prompt(budget, 3, "");
+    prompt.add(Pool::answers, 300'000);
+    CHECK(!prompt.update_fullness(true));
   }
-  std::deque<Account> readers;
-  for (std::uint64_t number = 1; number <= 40; ++number) readers.emplace_back(budget, number, "");
-  for (int round = 0; round < 10; ++round) {
-    for (Account& reader : readers) {
-      if (reader.has_room(Pool::answers)) reader.add(Pool::answers, 1'400'000);
-    }
-  }
-  Memory memory(limits);
-  memory.charge(Use::answers, budget.bytes(Pool::answers));
-  CHECK(Scheduler(limits, memory).has_credit(41));
-  CHECK(Account(budget, 41, "").has_room(Pool::answers));
+  CHECK(budget.relieved() == 1);
 }
 
 TEST_CASE("a large body by HTTP/1.1 is not read until it has room, which a stalled request loses") {
   SmallMember member;
-  const std::string head = "POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 300000\r\n\r\n";
+  const std::string head = "POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 800000\r\n\r\n";
   FakeSocket& stalled = member.connect();
   member.exchange(stalled, head);
-  member.loop.advance(stall * 2);
+  member.loop.advance(stall - two_looks);
   FakeSocket& waiting = member.connect();
   CHECK(!stalled.paused);
   member.exchange(waiting, head);
   CHECK(waiting.paused);
-  member.loop.advance(two_looks);
+  member.loop.advance(two_looks * 2);
   CHECK(stalled.destroyed);
   REQUIRE(!waiting.paused);
-  member.exchange(waiting, "{}" + std::string(299'998, ' '));
+  member.exchange(waiting, "{}" + std::string(799'998, ' '));
   CHECK(member.inbox.requests.size() == 1);
-  CHECK(member.held(Pool::reserved) == 0);
+  CHECK(member.held(Pool::requests) < 10'000);
+}
+
+TEST_CASE("a slow upload gets a status only when another one waits for its room") {
+  SmallMember member;
+  FakeSocket& slow = member.connect();
+  FrameWriter write;
+  testing::FrameReader read;
+  read.read(member.exchange(slow, FrameWriter::opening() + write.headers(1, testing::grpc_headers(put), false) +
+                                      FrameWriter::data(1, '\0' + http2::number_bytes(800'000), false)));
+  for (int i = 0; i < 20; ++i) {
+    member.loop.advance(Duration::seconds(1));
+    CHECK(member.exchange(slow, FrameWriter::data(1, "x", false)).empty());
+  }
+  member.add_large_writers(1);
+  member.loop.advance(two_looks);
+  member.clients.back()->exchange();
+  CHECK(member.inbox.requests.size() == 1);
+  CHECK(read.read(slow.take()).at(0).find("grpc-status=14") != std::string::npos);
+  CHECK(member.causes().at(0).starts_with("a stream is reset: it is the slowest"));
 }
 
 TEST_CASE("the replica is told what answers hold, and when a connection has its share") {
@@ -194,27 +247,108 @@ TEST_CASE("an event for many watchers counts once") {
   CHECK(member.held(Pool::answers) == 0);
 }
 
-TEST_CASE("a stalled connection whose memory is needed is closed, and named in the log") {
+TEST_CASE("a connection that only pings is closed when memory is short, and the log names the holders") {
   SmallMember member;
   TestClient& watcher = member.client();
   watcher.http2.open(watch, std::nullopt);
   watcher.exchange();
-  FakeSocket& stalled = member.connect();
-  FrameWriter write;
-  member.exchange(stalled, FrameWriter::preface() + FrameWriter::settings({{4, 0}}) + write.call(1, put, "a"));
-  member.answer_all(budget_bytes);
+  FakeSocket& stalled = member.add_reader(1 << 30, budget_bytes);
   member.gateway.stream({{RequestId(1), 1'000, {filler(1'000)}}}, {});
   watcher.exchange();
   CHECK(watcher.http2.take_received().size() == 1);
-  // Neither a ping nor a trickle is progress.
   member.loop.advance(stall - two_looks);
-  member.exchange(stalled, FrameWriter::ping() + FrameWriter::window_update(1, 100));
+  member.exchange(stalled, FrameWriter::ping());
   CHECK(!stalled.destroyed);
   member.loop.advance(two_looks * 2);
   CHECK(stalled.destroyed);
   CHECK(member.logged(0) == "clients_bytes_max");
   CHECK(member.logged(1) == "127.0.0.1:1");
   CHECK(member.logged(2).starts_with("closed: stalled for 3"));
+  const LogLine& holders = member.log.lines.at(0);
+  CHECK(holders.message == "clients hold the memory");
+  CHECK(get_as<std::string>(holders.fields.back().value).starts_with("127.0.0.1: 10"));
+}
+
+TEST_CASE("stalled streams go first, then stalled connections, then the slowest, and no more than is needed") {
+  SmallMember member;
+  FakeSocket& slow = member.add_reader(0, 200'000);
+  FakeSocket& slowest = member.add_reader(0, 100'000);
+  FakeSocket& stalled = member.add_reader(1 << 30, 110'000);
+  member.add_reader(0, 50'000);
+  member.add_reader(0, 60'000);
+  for (int i = 0; i < 10; ++i) {
+    member.exchange(slow, FrameWriter::window_update(1, 200));
+    member.exchange(slowest, FrameWriter::window_update(1, 1));
+    member.loop.advance(Duration::seconds(1));
+  }
+  CHECK(member.causes().empty());
+  Account others(member.gateway.budget(), 99, "");
+  const auto fill = [&](bool has_waiter) {
+    others.add(Pool::answers, member.gateway.budget().level(Pool::answers).room_below_mark());
+    member.report(false, has_waiter);
+    member.loop.advance(two_looks);
+    return member.causes().size();
+  };
+  REQUIRE(fill(false) == 1);
+  CHECK(member.causes().back().ends_with(" 60005 bytes that others need"));
+  CHECK(fill(false) == 2);
+  CHECK(!stalled.destroyed);
+  CHECK(fill(false) == 3);
+  CHECK(stalled.destroyed);
+  CHECK(fill(false) == 3);
+  CHECK(fill(true) == 4);
+  CHECK(member.causes().back().starts_with("a stream is reset: it is the slowest, at 0 bytes a second"));
+  CHECK(member.held(Pool::answers) - others.bytes(Pool::answers) > 200'000);
+}
+
+TEST_CASE("a connection that holds much keeps its streams while it reads fast") {
+  SmallMember member;
+  FakeSocket& proxy = member.add_reader(0, 20'000'000);
+  member.report(false, true);
+  for (int i = 0; i < 10; ++i) {
+    member.exchange(proxy, FrameWriter::window_update(0, 1'000'000) + FrameWriter::window_update(1, 1'000'000));
+    member.loop.advance(Duration::seconds(1));
+  }
+  CHECK(member.causes().empty());
+}
+
+TEST_CASE("a write that the socket takes in part is progress") {
+  SmallMember member;
+  FakeSocket& socket = member.connect();
+  member.exchange(socket, FrameWriter::preface() + FrameWriter::settings({{4, 1 << 30}}) +
+                              FrameWriter::window_update(0, 1 << 30) + FrameWriter().call(1, put, "a"));
+  socket.unwritten_bytes = 16'000;
+  member.answer_all(budget_bytes * 9 / 10);
+  for (int i = 0; i < 20; ++i) {
+    socket.unwritten_bytes -= 10;
+    member.loop.advance(Duration::seconds(1));
+  }
+  CHECK(!socket.destroyed);
+  member.loop.advance(stall + Duration::seconds(1));
+  CHECK(socket.destroyed);
+}
+
+TEST_CASE("a new backup ends a stalled one, and none that makes progress") {
+  TestMember member({.limits = {.backups_max = 2}});
+  const auto begin_backup = [&] {
+    FakeSocket& socket = member.connect();
+    member.exchange(socket, FrameWriter::preface() + FrameWriter::settings({{4, 0}}) +
+                                FrameWriter().call(1, "/etcdserverpb.Maintenance/Snapshot", ""));
+    return &socket;
+  };
+  FakeSocket* const slow = begin_backup();
+  begin_backup();
+  member.gateway.stream({{RequestId(1), 90'000, {filler(90'000)}}, {RequestId(2), 9'000, {filler(9'000)}}}, {});
+  for (int i = 0; i < 5; ++i) {
+    member.loop.advance(Duration::seconds(1));
+    member.exchange(*slow, FrameWriter::window_update(1, 1));
+  }
+  member.inbox.stream_events.clear();
+  begin_backup();
+  CHECK(member.inbox.stream_events.at(1) == Event(StreamClosed{RequestId(2)}));
+  CHECK(holds_alternative<StreamRequest>(member.inbox.stream_events.at(2)));
+  begin_backup();
+  CHECK(member.gateway.calls().backups().size() == 3);
 }
 
 TEST_CASE("a stream that stalls on a busy connection is reset when its memory is needed, and the others go on") {
@@ -238,52 +372,66 @@ TEST_CASE("a stream that stalls on a busy connection is reset when its memory is
   CHECK(member.held(Pool::answers) < budget_bytes);
 }
 
+TEST_CASE("stalled streams go if they keep their connection full, although the pool is not short") {
+  SmallMember member;
+  FakeSocket& socket = member.connect();
+  // The stream takes a quarter of its response, which counts whole until it has left.
+  member.exchange(socket, FrameWriter::preface() + FrameWriter::settings({{4, 100'000}}) +
+                              FrameWriter::window_update(0, 1 << 30) + FrameWriter().call(1, put, "a"));
+  member.answer_all(budget_bytes * 2 / 5);
+  for (int i = 0; i < 10; ++i) member.exchange(socket, "");
+  REQUIRE(member.gateway.budget().has_waiting(Pool::answers));
+  member.loop.advance(stall + two_looks * 2);
+  CHECK(member.causes().size() == 1);
+  CHECK(!member.gateway.budget().has_waiting(Pool::answers));
+}
+
 TEST_CASE("while the engine is behind, large requests wait and small ones do not") {
   SmallMember member;
   TestClient& client = member.client();
   client.http2.call(put, filler(400'000), std::nullopt);
   client.http2.call(put, filler(300'000), std::nullopt);
   client.exchange();
-  member.facts.engine_behind = true;
+  member.report(true);
   member.answer_all(0);
   client.http2.call(put, filler(10), std::nullopt);
   client.exchange();
   member.loop.advance(Duration::seconds(1));
   CHECK(member.inbox.requests.size() == 1);
-  member.facts.engine_behind = false;
-  member.loop.advance(Duration::milliseconds(10));
+  member.report(false);
   client.exchange();
   CHECK(member.inbox.requests.size() == 2);
 }
 
-TEST_CASE("a slow reader is not closed, although it holds more than the budget") {
+TEST_CASE("a slow reader is not closed while no call waits, although its pool is short") {
   SmallMember member;
   FakeSocket& slow = member.connect();
   FrameWriter write;
   member.exchange(slow, FrameWriter::preface() + FrameWriter::settings({{4, 0}}) + write.call(1, put, "a"));
-  member.answer_all(budget_bytes * 3 / 2);
+  member.answer_all(budget_bytes * 9 / 10);
   for (int i = 0; i < 30; ++i) {
-    member.exchange(slow, FrameWriter::window_update(1, 10'000) + FrameWriter::window_update(0, 10'000));
+    member.exchange(slow, FrameWriter::window_update(1, 1));
     member.loop.advance(stall - two_looks);
-    REQUIRE(!slow.destroyed);
+    REQUIRE(member.causes().empty());
   }
 }
 
 TEST_CASE("when memory runs out, the largest holder is closed at once, and connections are refused") {
   SmallMember member;
   member.facts.limits.memory_bytes_max = memory_bytes_min;
+  member.report();
   for (int i = 0; i < 2; ++i) {
     TestClient& client = member.client();
     client.http2.call(put, Bytes(), std::nullopt);
     member.send(client);
   }
   member.answer(RequestId(1), filler(budget_bytes * 2));
-  member.answer(RequestId(2), filler(budget_bytes * 9));
+  member.answer(RequestId(2), filler(budget_bytes * 22));
   member.loop.settle();
   CHECK(member.clients.back()->socket.destroyed);
   CHECK(!member.clients.front()->socket.destroyed);
   CHECK(member.logged(0) == "memory_bytes_max");
-  for (int i = 0; i < 900 && member.log.lines.size() == 1; ++i) member.connect();
+  for (int i = 0; i < 1'500 && member.causes().size() == 1; ++i) member.connect();
   CHECK(member.exchange(*member.sockets.back(), "GET /version HTTP/1.0\r\n\r\n").starts_with("HTTP/1.1 503"));
 }
 
@@ -296,9 +444,9 @@ TEST_CASE("one turn closes as many holders as exceed the memory") {
   }
   member.answer_all(budget_bytes);
   member.facts.limits.memory_bytes_max = memory_bytes_min;
-  member.gateway.run_soon();
+  member.report();
   member.loop.turn();
-  CHECK(member.log.lines.size() > 25);
+  CHECK(member.causes().size() > 15);
   member.loop.settle();
   CHECK(!member.clients.front()->socket.destroyed);
 }
@@ -326,24 +474,27 @@ TEST_CASE("the queue of a socket counts, bounds its writes, and is dropped with 
     CHECK(client.socket.discards);
   }
   CHECK(member.held(Pool::answers) == 0);
-  CHECK(member.gateway.budget().socket_bytes() == 0);
+  CHECK(member.gateway.budget().socket_bytes == 0);
 }
 
-TEST_CASE("with a full pool, a write waits for no acknowledgement while the sockets hold little") {
-  SmallMember member;
-  FrameWriter write;
-  const std::string asked = FrameWriter::preface() + FrameWriter::settings({{4, 1 << 30}}) +
-                            FrameWriter::window_update(0, 1 << 30) + write.call(1, put, "a");
-  const auto is_served_with = [&](std::uint64_t unacknowledged_bytes) {
-    FakeSocket& socket = member.connect();
-    member.exchange(socket, asked);
-    socket.unsent_bytes = unacknowledged_bytes;
-    member.answer_all(budget_bytes);
+TEST_CASE("while the pool is short, the writes to a client that takes them grow, and others stay small") {
+  TestMember member({.limits = {.answers_bytes_max = 100'000'000}});
+  Account others(member.gateway.budget(), 99, "");
+  others.add(Pool::answers, 75'000'000);
+  FakeSocket& socket = member.connect();
+  member.exchange(socket, FrameWriter::preface() + FrameWriter::settings({{4, 1 << 30}}) +
+                              FrameWriter::window_update(0, 1 << 30) + FrameWriter().call(1, put, "a"));
+  member.answer(RequestId(1), filler(1'000'000));
+  SUBCASE("it takes them") {
     member.settle();
-    return member.held(Pool::answers) < budget_bytes;
-  };
-  CHECK(is_served_with(25'000));
-  CHECK(!is_served_with(25'000));
+    CHECK(socket.take().size() > 1'000'000);
+    CHECK(socket.writes < 25);
+  }
+  SUBCASE("it does not") {
+    socket.unsent_bytes = 17'000;
+    member.settle();
+    CHECK(socket.take().size() < 17'000);
+  }
 }
 
 TEST_CASE("the newest connections are closed when the store has grown into their memory") {
@@ -354,7 +505,7 @@ TEST_CASE("the newest connections are closed when the store has grown into their
   Memory& memory = member.facts.charged;
   memory.charge(Use::store, memory.kept_max());
   REQUIRE(memory.excess_of_clients() > 0);
-  member.gateway.run_soon();
+  member.report();
   member.settle();
   CHECK(memory.excess_of_clients() == 0);
   CHECK(member.sockets.back()->destroyed);

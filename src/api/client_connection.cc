@@ -1,6 +1,7 @@
 #include "api/client_connection.h"
 
 #include <algorithm>
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -17,10 +18,7 @@ constexpr std::string_view too_many_connections =
 constexpr std::string_view only_pages = "only pages of metrics and health are served here";
 constexpr std::string_view only_http = "only HTTP is served here; gRPC is served at --listen-client-urls";
 
-/// One HTTP/2 frame. A connection with no more to write delays no other.
-constexpr std::uint64_t bulky_bytes = 16'384;
-
-/// A shorter pause of reading is not worth a measurement of the socket, unless memory is short.
+/// A shorter pause of reading or writing is not worth a measurement of the socket, unless memory is short.
 constexpr Duration paused_glance = Duration::milliseconds(50);
 
 /// The memory of an idle connection. The buffers of TLS add twice as much.
@@ -50,13 +48,13 @@ ClientConnection::ClientConnection(Gateway& gateway, port::Loop& loop, const Ses
       number_(number),
       admission_(admission),
       connection_(std::move(connection)),
+      // Refused connections are few. In the pool, they would keep each other from being served.
+      fixed_bytes_(admission == Admission::refused ? 0 : connection_bytes * (connection_->is_encrypted() ? 3 : 1)),
       account_(gateway.budget(), number, connection_->remote_address()),
       queues_(*connection_, gateway.budget(), account_),
       heard_at_(loop.now()) {
   connection_->set_user(*this);
-  // Refused connections are few. In the pool, they would keep each other from being served.
-  if (admission != Admission::refused)
-    account_.add(Pool::connections, connection_->is_encrypted() ? 3 * connection_bytes : connection_bytes);
+  account_.add(Pool::connections, fixed_bytes_);
   const Duration timeout = admission == Admission::refused ? options.closing_timeout : options.client_deadline();
   loop_.run_at(*this, heard_at_ + timeout);
 }
@@ -83,7 +81,6 @@ void ClientConnection::on_bytes(BytesView bytes) {
 }
 
 void ClientConnection::receive(BytesView bytes, Instant now) {
-  sending_.on_moved(bytes.size());
   if (auto* opening = get_if<Opening>(&protocol_)) {
     opening->bytes.append(bytes);
     const std::size_t compared = std::min(opening->bytes.size(), http2_preface.size());
@@ -161,52 +158,73 @@ bool ClientConnection::is_backed_up() const {
 }
 
 bool ClientConnection::use_room(Pool pool) {
-  if (pool == Pool::answers) update_fullness();
-  if (pool == Pool::answers || is_gone_ || is_closing_) return false;
-  const bool is_used = visit([this](auto& protocol) { return protocol.use_reserved_room(loop_.now()); }, protocol_) > 0;
-  if (is_used) flush_soon();
-  return is_used;
+  if (pool == Pool::answers) {
+    update_fullness();
+  } else if (is_gone_ || is_closing_ ||
+             !visit([this](auto& protocol) { return protocol.use_room(loop_.now()); }, protocol_)) {
+    return false;
+  }
+  flush_soon();
+  return true;
+}
+
+bool ClientConnection::waits_for_room() const {
+  return !is_gone_ && !is_closing_ && visit([](const auto& protocol) { return protocol.waits_for_room(); }, protocol_);
 }
 
 void ClientConnection::update_fullness() {
-  const bool is_full = !is_gone_ && !account_.has_room(Pool::answers) && account_.bytes(Pool::answers) > bulky_bytes;
+  const bool is_link_busy = visit([](const auto& protocol) { return protocol.is_link_busy(); }, protocol_);
+  const bool is_full = account_.update_fullness(is_link_busy) && !is_gone_;
   if (std::exchange(is_full_, is_full) != is_full) gateway_.post(ConnectionFull{number_, is_full});
-  if (is_full) account_.wait_for(Pool::answers);
 }
 
-Instant ClientConnection::stalled_since() const {
-  // Then it is this member that keeps the client waiting.
-  if (is_gone_ || is_parked) return Instant::never();
-  return std::min(taking_.lacking_since(), sending_.lacking_since());
-}
-
-std::uint64_t ClientConnection::stalled_bytes(Pool pool, Instant stalled_by) {
-  const std::uint64_t bytes = account_.bytes(pool);
-  if (stalled_since() <= stalled_by) return bytes;
-  auto* http2 = get_if<Http2Calls>(&protocol_);
-  if (http2 == nullptr || pool != Pool::answers || bytes == 0 || is_gone_ || is_closing_ || is_parked) return 0;
-  return bytes * http2->stalled_percent(loop_.now(), stalled_by) / 100;
-}
-
-void ClientConnection::end_stalled(Limit limit, Instant stalled_by, std::uint64_t bytes) {
-  const std::string held = " with " + std::to_string(bytes) + " bytes that others need";
-  if (stalled_since() <= stalled_by) {
-    const std::string pause = std::to_string((loop_.now() - stalled_since()).milliseconds());
-    return evict(limit, "closed: stalled for " + pause + " ms" + held);
+void ClientConnection::add_holders(Pool pool, Instant since, Instant now, std::vector<Holder>& holders) const {
+  using enum Holder::Kind;
+  Holder own{keeps_up, number_, 0, account_.bytes(pool)};
+  if (is_gone_ || own.bytes == 0) return;
+  const auto* http1 = get_if<Http1Exchanges>(&protocol_);
+  // A request is late only if this member has read all that came. A parked connection's window updates wait unread.
+  const bool is_at_fault = !is_parked && (pool == Pool::answers || (unread_.empty() && delayed_until_ <= since));
+  Progress progress;
+  // A client that does not read also keeps the streams of its finished calls.
+  if (!is_parked && (pool == Pool::answers || taking_.is_stalled(since))) {
+    progress = taking_;
+  } else if (http1 != nullptr && is_at_fault) {
+    progress = http1->sending();
   }
-  account_.report(limit, "streams are reset: stalled" + held);
-  get_as<Http2Calls>(protocol_).reset_stalled(stalled_by);
+  if (progress.is_behind(since)) {
+    own.kind = progress.is_stalled(since) ? stalled_connection : http1 != nullptr ? slow_stream : slow_connection;
+    own.pause = progress.pause(now);
+    own.bytes_a_second = progress.bytes_a_second(now);
+  }
+  // The calls that wait for a copy may themselves hold the memory that is needed for it.
+  if (own.kind == keeps_up && account_.waits_for_copy() && account_.budget().are_copies_blocked(since - (now - since)))
+    own.kind = unserved;
+  if (own.kind != keeps_up || own.bytes > light_bytes) holders.push_back(own);
+
+  const auto* http2 = get_if<Http2Calls>(&protocol_);
+  if (http2 == nullptr || is_closing_ || !is_at_fault) return;
+  const std::size_t first = holders.size();
+  http2->add_holders(pool, since, now, holders);
+  const std::span streams = std::span(holders).subspan(first);
+  std::uint64_t bytes_a_second = 0;
+  for (Holder& stream : streams) {
+    // On a slow link, a stream's window stays shut until its earlier bytes have arrived.
+    if (own.kind == slow_connection) stream.kind = slow_stream;
+    if (stream.is_slow()) bytes_a_second += stream.bytes_a_second;
+  }
+  for (Holder& stream : streams) stream.bytes_a_second = bytes_a_second;
+}
+
+bool ClientConnection::reset(StreamId stream, Limit limit) {
+  if (is_gone_ || is_closing_ || !get_as<Http2Calls>(protocol_).reset(stream, limit, loop_.now())) return false;
   flush_soon();
+  return true;
 }
 
 bool ClientConnection::is_bulky() const {
   return !is_gone_ && !is_closing_ && !is_writing_ &&
-         visit([](const auto& protocol) { return protocol.unsent_reply_bytes() > bulky_bytes; }, protocol_);
-}
-
-std::uint64_t ClientConnection::write_bytes_max() const {
-  // A write that waits copies even shared bytes. With small writes, thousands of slow readers fit into the pool.
-  return std::max(bulky_bytes, account_.budget().room(Pool::answers) / 32);
+         visit([](const auto& protocol) { return protocol.unsent_reply_bytes() > light_bytes; }, protocol_);
 }
 
 std::uint64_t ClientConnection::flush(std::uint64_t bytes_max) {
@@ -217,12 +235,16 @@ std::uint64_t ClientConnection::flush(std::uint64_t bytes_max) {
   if (!is_writing_) {
     bytes_max = std::min(bytes_max, write_bytes_max());
     Rope out;
-    writes_replies_ = visit([&](auto& protocol) { return protocol.write_to(out, bytes_max); }, protocol_);
+    const bool has_replies = visit([&](auto& protocol) { return protocol.write_to(out, bytes_max); }, protocol_);
     waits_for_window_ =
         out.empty() && visit([](const auto& protocol) { return protocol.unsent_reply_bytes() > 0; }, protocol_);
     if (!out.empty()) {
       is_writing_ = true;
       written_bytes = written_bytes_ = out.size();
+      has_replies_in_socket_ = has_replies || (has_replies_in_socket_ && queues_.unsent_bytes() > 0);
+      queues_.on_write(written_bytes);
+      // The socket may take only a part of it.
+      if (written_bytes >= light_bytes && queues_.are_empty()) loop_.run_at(measure_, now + paused_glance);
       connection_->write(std::move(out));
     } else if (visit([](const auto& protocol) { return protocol.is_finished(); }, protocol_)) {
       begin_closing();
@@ -246,14 +268,22 @@ void ClientConnection::update_account(Instant now) {
   if (!account_.budget().allows_spare_buffers()) unread_.free_if_empty();
   visit(
       [&](const auto& protocol) {
-        account_.set(Pool::requests, unread_.held_bytes() + protocol.held_bytes());
-        account_.remove(Pool::answers, std::exchange(copied_bytes_, written_bytes_ + protocol.buffered_bytes()));
-        account_.add(Pool::answers, copied_bytes_);
-        const std::uint64_t unsent_bytes = protocol.unsent_reply_bytes();
-        taking_.update(is_writing_ || unsent_bytes + queues_.unsent_bytes() > 0, unsent_bytes, now);
-        sending_.update(protocol.awaits_input() && unread_.empty(), account_.bytes(Pool::reserved), now);
+        account_.replace(Pool::requests, received_bytes_, unread_.held_bytes() + protocol.held_bytes());
+        account_.replace(Pool::answers, copied_bytes_, written_bytes_ + protocol.buffered_bytes());
       },
       protocol_);
+  update_taking(0, now);
+  if (is_parked || unread_.appended_bytes() >= turn_read_bytes) delayed_until_ = now;
+}
+
+void ClientConnection::update_taking(std::uint64_t bytes, Instant now) {
+  const bool is_link_busy = visit([](const auto& protocol) { return protocol.is_link_busy(); }, protocol_);
+  const std::uint64_t buffered_bytes = visit([](const auto& protocol) { return protocol.buffered_bytes(); }, protocol_);
+  std::uint64_t waiting_bytes = buffered_bytes + written_bytes_ + queues_.unsent_bytes() + (is_link_busy ? 1 : 0);
+  // The streams of HTTP/2 have their own progress. Without text to send, a response waits for this member.
+  if (waiting_bytes > 0 && holds_alternative<Http1Exchanges>(protocol_)) waiting_bytes = account_.bytes(Pool::answers);
+  // A client that takes only acknowledgements, and not its replies, makes no progress.
+  taking_.update(has_replies_in_socket_ || !is_link_busy ? bytes : 0, waiting_bytes, now);
 }
 
 void ClientConnection::update_reading() {
@@ -263,27 +293,27 @@ void ClientConnection::update_reading() {
   is_reading_paused_ = is_paused;
   connection_->pause_reading(is_paused);
   if (!is_paused || !queues_.are_empty()) return;
-  loop_.run_at(measure_, loop_.now() + (account_.budget().is_needed(Pool::requests) ? Duration() : paused_glance));
+  loop_.run_at(measure_,
+               loop_.now() + (account_.budget().level(Pool::requests).is_short() ? Duration() : paused_glance));
 }
 
 void ClientConnection::on_drained() {
-  // A client that takes only acknowledgements, and not its replies, makes no progress.
-  if (writes_replies_ || visit([](const auto& protocol) { return protocol.unsent_reply_bytes(); }, protocol_) == 0) {
-    taking_.on_moved(written_bytes_);
-  }
-  queues_.on_written(std::exchange(written_bytes_, 0)) ? measure_queues() : end_write_if_room();
+  const std::uint64_t bytes = std::exchange(written_bytes_, 0);
+  if (queues_.on_written(bytes)) return measure_queues();
+  if (queues_.unsent_bytes() == 0) update_taking(bytes, loop_.now());
+  end_write_if_room();
 }
 
 void ClientConnection::measure_queues() {
   if (is_gone_) return;
-  taking_.on_moved(queues_.measure(is_reading_paused_));
-  if (!queues_.are_empty()) loop_.run_at(measure_, loop_.now() + queues_.pause());
+  const Instant now = loop_.now();
+  update_taking(queues_.measure(is_reading_paused_, now), now);
+  queues_.are_empty() && written_bytes_ == 0 ? loop_.cancel(measure_) : loop_.run_at(measure_, now + queues_.pause());
   end_write_if_room();
 }
 
 void ClientConnection::end_write_if_room() {
-  if (is_writing_ && written_bytes_ == 0 &&
-      (queues_.unsent_bytes() < write_bytes_max() || queues_.is_within_reserve())) {
+  if (is_writing_ && written_bytes_ == 0 && queues_.unsent_bytes() < write_bytes_max()) {
     is_writing_ = false;
     if (has_unread()) gateway_.read_soon(*this);
   }

@@ -10,10 +10,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "api/calls/memory_budget.h"
+#include "api/calls/progress.h"
 #include "api/calls/session_options.h"
-#include "api/calls/stall_timer.h"
 #include "api/http1_exchanges.h"
 #include "api/http2/http2_calls.h"
 #include "api/socket_queues.h"
@@ -39,7 +40,7 @@ class UnreadBytes {
   std::size_t size() const { return bytes_.size() - at_; }
   /// All that came since it was last empty.
   std::size_t appended_bytes() const { return bytes_.size(); }
-  std::size_t held_bytes() const { return bytes_.capacity(); }
+  std::size_t held_bytes() const { return bytes_.capacity() - std::string().capacity(); }
   void free_if_empty() {
     if (empty()) bytes_.shrink_to_fit();
   }
@@ -68,11 +69,12 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   Account& account() { return account_; }
   /// Goes on with one thing that waits for room in the pool. Returns whether that has taken room.
   bool use_room(Pool pool);
-  /// What is held of the pool for a client without progress since `stalled_by`. If only some of its streams have
-  /// stalled, an estimate of their part.
-  std::uint64_t stalled_bytes(Pool pool, Instant stalled_by);
-  /// Closes the connection, or resets those streams.
-  void end_stalled(Limit limit, Instant stalled_by, std::uint64_t bytes);
+  /// Whether a large request has no reservation.
+  bool waits_for_room() const;
+  /// Adds itself, and its streams that have been stalled or slow since `since`.
+  void add_holders(Pool pool, Instant since, Instant now, std::vector<Holder>& holders) const;
+  /// Ends a stream for lack of memory. False if it no longer waits for its client.
+  bool reset(StreamId stream, Limit limit);
   /// Closes the connection at once and cancels its calls.
   void drop();
   /// The same because of a limit, with a log line.
@@ -82,13 +84,14 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   std::uint64_t read_share(std::uint64_t bytes_max);
   /// So many of its bytes count as one toward a turn's limit, because the body of a large request is only copied. If it
   /// counted in full, it would starve beside large responses, of which a turn writes megabytes.
-  std::uint64_t read_discount() const { return account_.bytes(Pool::reserved) > 0 ? 32 : 1; }
+  std::uint64_t read_discount() const { return account_.reserved_bytes() > 0 ? 32 : 1; }
   /// Whether something waits for the next share.
   bool has_unread() const;
   /// Whether its unread bytes must stay until the socket has taken the current write.
   bool waits_for_drain() const { return is_writing_ && is_backed_up(); }
   /// Whether the last flush could send nothing of its answers, because the client's window is used up.
   bool waits_for_window() const { return waits_for_window_; }
+  bool must_wait(std::uint64_t bytes) const { return account_.must_wait_to_be_read(bytes, waits_for_window_); }
   std::uint64_t unread_bytes() const { return unread_.size(); }
 
   /// Writes up to `bytes_max`, and returns how much that was. To be called once a turn, if anything happened.
@@ -128,10 +131,11 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
     std::uint64_t unsent_reply_bytes() const { return 0; }
     std::uint64_t held_bytes() const { return 0; }
     std::uint64_t buffered_bytes() const { return 0; }
-    std::uint64_t use_reserved_room(Instant) { return 0; }
+    bool is_link_busy() const { return false; }
+    bool use_room(Instant) { return false; }
+    bool waits_for_room() const { return false; }
     bool is_backed_up(bool) const { return false; }
     std::optional<Instant> unfinished_since() const { return std::nullopt; }
-    bool awaits_input() const { return false; }
     bool send_ping() { return false; }
     void end_shutdown() {}
     bool is_announcing_shutdown() const { return false; }
@@ -162,16 +166,15 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   void receive(BytesView bytes, Instant now);
   void begin_protocol(std::string bytes);
   void begin_closing();
-  /// The most that one write takes, and that the socket may hold before the next one.
-  std::uint64_t write_bytes_max() const;
+  std::uint64_t write_bytes_max() const { return account_.budget().write_bytes_max(queues_.pace_bytes()); }
   void measure_queues();
   void end_write_if_room();
-  /// Since when this connection waits for its client, without progress. Never, if it does not wait.
-  Instant stalled_since() const;
   bool is_backed_up() const;
   void update_reading();
   /// Tells the budget what this connection holds, and notes whether the client makes progress.
   void update_account(Instant now);
+  /// The client has taken `bytes` of its responses.
+  void update_taking(std::uint64_t bytes, Instant now);
   void update_fullness();
   /// When a request has been unfinished for too long, as far as is known now.
   Instant too_slow_at() const;
@@ -187,22 +190,24 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   const std::uint64_t number_;
   const Admission admission_;
   std::unique_ptr<port::Connection> connection_;
+  const std::uint64_t fixed_bytes_;  ///< The memory of the connection itself.
   Flush flush_{*this};
   Measure measure_{*this};
   Account account_;
   SocketQueues queues_;
   Variant<Opening, Http2Calls, Http1Exchanges> protocol_;
   UnreadBytes unread_;
-  std::uint64_t written_bytes_ = 0;  ///< Those that the socket has not taken.
-  std::uint64_t copied_bytes_ = 0;   ///< Those and the buffered ones, as the account has them.
-  bool is_full_ = false;             ///< As the replica was told.
+  std::uint64_t written_bytes_ = 0;   ///< Those that the socket has not taken.
+  std::uint64_t copied_bytes_ = 0;    ///< Those and the buffered ones, as the account has them.
+  std::uint64_t received_bytes_ = 0;  ///< Of requests without their reservations, as the account has them.
+  bool is_full_ = false;              ///< As the replica was told.
   Instant heard_at_;
   const Instant opened_at_ = heard_at_;
   std::optional<Instant> pinged_at_;
-  Instant parked_until_;         ///< The last time at which the connection was found parked.
-  StallTimer taking_;            ///< Of answers.
-  StallTimer sending_;           ///< Of unfinished requests.
-  bool writes_replies_ = false;  ///< The write under way contains replies.
+  Instant parked_until_;   ///< The last time at which the connection was found parked.
+  Instant delayed_until_;  ///< The last time at which this member read more slowly than the client sent.
+  Progress taking_;        ///< Of the responses that wait for the link.
+  bool has_replies_in_socket_ = false;
   bool waits_for_window_ = false;
   bool is_writing_ = false;  ///< Until the socket has taken the write, and its queue is short enough for the next.
   bool is_reading_paused_ = false;

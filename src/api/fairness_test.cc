@@ -122,7 +122,7 @@ TEST_CASE("a turn reads the bodies of many large requests") {
     writer->http2.receive(member.exchange(writer->socket, writer->output()), writer->results);
   }
   for (const auto& writer : writers) writer->socket.user->on_bytes(writer->output());
-  CHECK(member.gateway.budget().bytes(Pool::reserved) > 0);
+  CHECK(member.gateway.budget().bytes(Pool::requests) > 8 * 120'000);
   for (const auto& [number, connection] : member.gateway.clients()) CHECK(!connection->has_unread());
 }
 

@@ -2,18 +2,11 @@
 
 #include <algorithm>
 
+#include "api/calls/copy_grant.h"
 #include "core/base/assert.h"
 #include "core/base/urls.h"
 
 namespace metastore::api {
-namespace {
-
-constexpr Duration engine_glance = Duration::milliseconds(5);
-constexpr Duration memory_glance = Duration::milliseconds(100);
-/// A connection that sends no more than this at once is served first.
-constexpr std::uint64_t light_read_bytes = 4'096;
-
-}  // namespace
 
 void Gateway::serve() {
   for (const auto& listener : listeners_) listener->accept();
@@ -23,6 +16,16 @@ void Gateway::serve() {
 void Gateway::send_away(bool is_away) {
   calls_.send_away(is_away);
   for (const auto& [number, connection] : connections_) connection->on_send_away();
+}
+
+void Gateway::on_turn(const port::Capacity& capacity) {
+  budget_.now = loop_.now();
+  budget_.follow(capacity);
+  for (const RequestId id : capacity.executed) calls_.on_executed(id);
+  const bool is_report_due = std::ranges::any_of(all_pools, [this](Pool pool) { return budget_.is_report_due(pool); });
+  if (is_report_due || calls_.can_post_large() || (!parked_.empty() && !budget_.is_replica_behind()) ||
+      evictions_.is_due(budget_.now))
+    loop_.run_soon(*this);
 }
 
 void Gateway::reply(std::vector<Reply> replies) {
@@ -43,11 +46,10 @@ void Gateway::accept(std::unique_ptr<port::Connection> connection, Admission adm
   const std::uint64_t number = ++connection_last_;
   if (is_probe(admission)) {
     probes_.insert(number);
-  } else if (clients_ < limits.connections_max && budget_.room(Pool::connections) > 0) {
+  } else if (const Limit limit = budget_.refusing_limit(clients_); limit == nullptr) {
     ++clients_;
   } else {
-    budget_.report(clients_ < limits.connections_max ? budget_.limit(Pool::connections) : &Limits::connections_max,
-                   connection->remote_address(), "a connection is refused");
+    budget_.report(limit, connection->remote_address(), "a connection is refused");
     if (connections_refused_ >= limits.connections_refused_max) return;
     admission = Admission::refused;
     ++connections_refused_;
@@ -64,7 +66,7 @@ void Gateway::accept(std::unique_ptr<port::Connection> connection, Admission adm
 
 bool Gateway::admits(ClientConnection& connection, bool has_asked, std::uint64_t bytes) {
   if (has_asked && bytes <= light_read_bytes) return true;
-  if (must_wait(connection, bytes) || bytes > piece_bytes_max(connection)) return false;
+  if (connection.must_wait(bytes) || bytes > connection.account().read_bytes_max()) return false;
   if (!arrived_.empty() || !remaining_.empty() || read_bytes_ >= turn_read_bytes) return false;
   read_bytes_ += bytes / connection.read_discount();
   return true;
@@ -83,40 +85,55 @@ void Gateway::flush_soon(ClientConnection& connection) {
 }
 
 void Gateway::run() {
-  budget_.follow(facts_.memory());
-  budget_.is_engine_behind = facts_.is_engine_behind();
+  const Instant now = budget_.now = loop_.now();
   calls_.answer_refused();
   calls_.post_large();
   read_waiting();
   flush_all();
   hand_out_room();
+  evictions_.look(now);
+  while (const std::optional<Eviction> eviction = evictions_.next(now)) evict(*eviction);
+  if (calls_.has_new_backups()) make_room_for_backups();
   report_memory();
-  stalled_.watch(facts_.memory());
-  // Nothing reports room that the replica has made.
-  if (!parked_.empty() || calls_.has_large_waiting() || budget_.waiting(Pool::reserved) > 0 ||
-      budget_.waiting(Pool::answers) > 0)
-    loop_.run_at(*this, loop_.now() + (budget_.is_engine_behind ? engine_glance : memory_glance));
+  if (const Instant at = evictions_.wake_at(); at != Instant::never()) loop_.run_at(*this, at);
+}
+
+void Gateway::evict(const Eviction& eviction) {
+  const auto found = connections_.find(eviction.holder.connection);
+  if (found == connections_.end()) return;
+  ClientConnection& connection = *found->second;
+  if (eviction.holder.stream != 0) {
+    if (!connection.reset(StreamId(eviction.holder.stream), eviction.limit)) return;
+    connection.account().report(eviction.limit, "a stream is reset: " + eviction.cause);
+  } else if (connection.account().bytes(eviction.pool) > 0) {
+    connection.evict(eviction.limit, "closed: " + eviction.cause);
+  }
+  flush_all();
+  hand_out_room();
+}
+
+void Gateway::make_room_for_backups() {
+  const auto backups = calls_.backups();
+  const auto is_crowded = [this] { return calls_.backups().size() > options_.limits.backups_max; };
+  for (const Holder& holder : is_crowded() ? evictions_.stalled(budget_.now) : std::vector<Holder>()) {
+    // A backup by JSON has no tag.
+    const bool has_backup = std::ranges::any_of(backups, [&](const auto& backup) {
+      const auto stream = backup.second.value();
+      return backup.first == holder.connection && (holder.stream == 0 || stream == 0 || stream == holder.stream);
+    });
+    if (!has_backup) continue;
+    evict(eviction_of(holder, Pool::answers, &Limits::backups_max));
+    if (!is_crowded()) break;
+  }
+  calls_.post_backups();
 }
 
 void Gateway::report_memory() {
-  for (const Pool pool : {Pool::connections, Pool::requests, Pool::answers}) {
-    if (facts_.memory().is_outdated(use_of(pool), budget_.bytes(pool)))
-      inbox_.post(MemoryCharged{use_of(pool), budget_.bytes(pool)});
+  for (const Pool pool : all_pools) {
+    if (!budget_.is_report_due(pool)) continue;
+    inbox_.post(MemoryCharged{use_of(pool), budget_.bytes(pool)});
+    budget_.on_reported(pool);
   }
-}
-
-bool Gateway::must_wait(ClientConnection& connection, std::uint64_t bytes) const {
-  if (!budget_.is_replica_behind() || bytes <= light_read_bytes) return false;
-  // This connection's unsent responses hold memory that the replica may need to catch up. The WINDOW_UPDATE that frees
-  // them can only be read after these bytes.
-  if (connection.waits_for_window()) return false;
-  // Large requests wait by flow control, so that their connection can still be read.
-  return connection.account().bytes(Pool::reserved) == 0 && !connection.account().waits_for(Pool::reserved);
-}
-
-std::uint64_t Gateway::piece_bytes_max(ClientConnection& connection) const {
-  if (connection.account().bytes(Pool::reserved) > 0) return UINT64_MAX;
-  return std::max(light_read_bytes, budget_.room(Pool::requests) / 512);
 }
 
 void Gateway::read_waiting() {
@@ -131,13 +148,14 @@ void Gateway::read_waiting() {
     is_arrived_next_ = !is_arrived;
     if (found == connections_.end()) continue;
     ClientConnection& connection = *found->second;
-    connection.is_parked = must_wait(connection, connection.unread_bytes());
+    connection.is_parked = connection.must_wait(connection.unread_bytes());
     if (connection.is_parked) {
       parked_.push_back(found->first);
       continue;
     }
     connection.waits_for_share = false;
-    read_bytes_ += connection.read_share(std::min(turn_read_bytes - read_bytes_, piece_bytes_max(connection)));
+    read_bytes_ +=
+        connection.read_share(std::min(turn_read_bytes - read_bytes_, connection.account().read_bytes_max()));
     if (connection.has_unread() && !connection.waits_for_drain()) read_soon(connection);
   }
   read_bytes_ = 0;
@@ -188,14 +206,17 @@ std::uint64_t Gateway::flush(ClientConnection& connection, std::uint64_t bytes_m
 }
 
 void Gateway::hand_out_room() {
-  for (const Pool pool : {Pool::reserved, Pool::answers}) {
-    // Each connection gets one thing at a time, until none of them can use the room.
-    for (std::size_t unserved = 0; unserved < budget_.waiting(pool) && budget_.room(pool) > 0;) {
-      const Account& account = *budget_.take_waiting(pool);
-      const bool is_used = connections_.at(account.connection())->use_room(pool);
-      unserved = is_used ? 0 : unserved + (account.waits_for(pool) ? 1 : 0);
+  while (const auto number = budget_.relieved()) connections_.at(*number)->use_room(Pool::answers);
+  // Each connection gets one reservation at a time. The others wait again afterwards, so that each is asked once.
+  for (bool is_used = true; std::exchange(is_used, false);) {
+    std::vector<ClientConnection*> asked;
+    while (const auto number = budget_.take_unreserved())
+      is_used = asked.emplace_back(connections_.at(*number).get())->use_room(Pool::requests) || is_used;
+    for (ClientConnection* connection : asked) {
+      if (connection->waits_for_room()) connection->account().wait_for_reservation();
     }
   }
+  CopyGrant::hand_out(budget_);
 }
 
 void Gateway::begin_shutdown() {

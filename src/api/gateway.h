@@ -1,6 +1,6 @@
 // Serves a member's clients. It owns their connections and gives each its share of a turn of the loop. Requests go
 // through the call table to the replica. Everything that a turn has for a connection leaves in one write. It also hands
-// out the room of the memory budget to the connections that wait for it.
+// out the room of the memory budget to the connections that wait for it, and ends those that Evictions chooses.
 #ifndef METASTORE_API_GATEWAY_H_
 #define METASTORE_API_GATEWAY_H_
 
@@ -16,8 +16,8 @@
 #include "api/calls/memory_budget.h"
 #include "api/calls/session_options.h"
 #include "api/client_connection.h"
+#include "api/evictions.h"
 #include "api/routes/http_exchange.h"
-#include "api/stalled_clients.h"
 #include "core/host/port/executors.h"
 #include "core/host/port/loop.h"
 #include "core/host/port/member_facts.h"
@@ -35,8 +35,11 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
         facts_(facts),
         budget_(options_.limits),
         calls_(options_.limits, loop, inbox, facts, budget_),
-        stalled_(options_.limits, loop, budget_, connections_) {}
-  ~Gateway() override { loop_.cancel(*this); }
+        evictions_(options_.limits, budget_, connections_) {}
+  ~Gateway() override {
+    loop_.cancel(*this);
+    calls_.drop_waiting();
+  }
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
 
@@ -47,8 +50,7 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   Instant serves_since() const { return serves_since_; }
   void send_away(bool is_away) override;
   void set_stale(bool is_stale) override { calls_.set_stale(is_stale); }
-  /// Gives the gateway a turn, because the ledger has changed.
-  void run_soon() { loop_.run_soon(*this); }
+  void on_turn(const port::Capacity& capacity) override;
   /// Where refusals and closed connections are reported.
   void log_to(port::Logger& log) { budget_.log_to(log); }
   void reply(std::vector<Reply> replies) override;
@@ -113,15 +115,13 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
 
   void run() override;
   void accept(std::unique_ptr<port::Connection> connection, Admission admission, bool has_local_clients = false);
-  /// Whether so many bytes of a connection must wait until the replica has caught up.
-  bool must_wait(ClientConnection& connection, std::uint64_t bytes) const;
-  /// How much may be read at once. It is little if memory is tight, because new calls count only after a read.
-  /// A call can take 300 times the size of its request.
-  std::uint64_t piece_bytes_max(ClientConnection& connection) const;
   void read_waiting();
   void flush_all();
   /// Returns how much was written. A connection that has ended is destroyed.
   std::uint64_t flush(ClientConnection& connection, std::uint64_t bytes_max);
+  /// Ends the holder, and frees its memory at once.
+  void evict(const Eviction& eviction);
+  void make_room_for_backups();
   void hand_out_room();
   void report_memory();
 
@@ -138,7 +138,7 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   CallTable calls_;
   std::vector<std::unique_ptr<port::Listener>> listeners_;
   ClientConnections connections_;
-  StalledClients stalled_;
+  Evictions evictions_;
   std::set<std::uint64_t> probes_;     ///< The connections for health and metrics.
   std::vector<std::uint64_t> parked_;  ///< Connections that are read again once the replica has caught up.
   // Connections with unread bytes. Some may have ended.

@@ -1,5 +1,6 @@
 #include "api/http1_exchanges.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace metastore::api {
@@ -7,6 +8,7 @@ namespace metastore::api {
 void Http1Exchanges::receive(BytesView bytes, Instant now) {
   if (http1_.expected_bytes() > 0) unfinished_since_.reset();
   http1_.receive(bytes);
+  update_sending(bytes.size(), now);
   begin_turn(now);
 }
 
@@ -15,36 +17,40 @@ void Http1Exchanges::begin_turn(Instant now) {
     auto request = http1_.next();
     if (!request) break;
     unfinished_since_.reset();
-    context_.account.set(Pool::reserved, 0);
+    reservation_ = {};
+    sending_ = {};
     has_asked_ = true;
     exchange_.emplace(context_, static_cast<port::Task&>(*this)).begin(std::move(*request), now);
     pass_response(0);
   }
   if (exchange_) exchange_->send_requests(http1_.is_web_socket() ? &http1_ : nullptr);
-  if (!http1_.request_unfinished()) context_.account.set(Pool::reserved, 0);
-  if (!context_.account.waits_for(Pool::reserved)) use_reserved_room(now);
+  if (!http1_.request_unfinished()) reservation_ = {};
+  if (waits_for_room() && !context_.account.waits_for(Pool::requests) && !use_room(now))
+    context_.account.wait_for_reservation();
   if (!http1_.request_unfinished() || waits_for_room()) {
     unfinished_since_.reset();
   } else if (!unfinished_since_) {
     unfinished_since_ = now;
   }
+  update_sending(0, now);
+}
+
+void Http1Exchanges::update_sending(std::uint64_t received_bytes, Instant now) {
+  // Input behind an open request waits for the client too, such as a part of a WebSocket's frame.
+  const bool is_awaited = http1_.request_open() ? context_.account.budget().is_large_request(http1_.held_bytes())
+                                                : http1_.request_unfinished() && !waits_for_room();
+  sending_.update(received_bytes, is_awaited ? std::max(reservation_.bytes(), http1_.held_bytes()) : 0, now);
 }
 
 bool Http1Exchanges::waits_for_room() const {
-  const Account& account = context_.account;
-  return account.bytes(Pool::reserved) == 0 && account.budget().is_large_request(http1_.expected_bytes());
+  return reservation_.bytes() == 0 && context_.account.budget().is_large_request(http1_.expected_bytes());
 }
 
-std::uint64_t Http1Exchanges::use_reserved_room(Instant now) {
-  if (!waits_for_room()) return 0;
-  Account& account = context_.account;
-  if (account.has_room(Pool::reserved)) {
-    account.set(Pool::reserved, http1_.expected_bytes());
-    unfinished_since_ = now;
-  } else {
-    account.wait_for(Pool::reserved);
-  }
-  return account.bytes(Pool::reserved);
+bool Http1Exchanges::use_room(Instant now) {
+  if (!waits_for_room() || !context_.account.may_reserve()) return false;
+  reservation_ = {context_.account, http1_.expected_bytes()};
+  unfinished_since_ = now;
+  return true;
 }
 
 void Http1Exchanges::run() { context_.flush.run(); }

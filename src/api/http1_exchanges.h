@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/calls/progress.h"
 #include "api/http/http1_session.h"
 #include "api/routes/http_exchange.h"
 #include "core/base/bytes.h"
@@ -32,18 +33,19 @@ class Http1Exchanges final : private port::Task {
   /// Appends about `bytes_max`. What is written is always a reply.
   bool write_to(Rope& out, std::uint64_t bytes_max);
   std::uint64_t unsent_reply_bytes() const { return exchange_ ? exchange_->unsent_bytes() : 0; }
-  std::uint64_t held_bytes() const { return http1_.held_bytes() + (exchange_ ? exchange_->held_bytes() : 0); }
+  /// Without what its reservation covers.
+  std::uint64_t held_bytes() const {
+    return left_of(http1_.held_bytes(), reservation_.bytes()) + (exchange_ ? exchange_->held_bytes() : 0);
+  }
   std::uint64_t buffered_bytes() const { return http1_.buffered_bytes(); }
-  /// Reserves the large request that is arriving, if there is room. Returns its size then, else 0.
-  std::uint64_t use_reserved_room(Instant now);
+  bool is_link_busy() const { return false; }
+  /// Reserves the large request that is arriving, if there is room.
+  bool use_room(Instant now);
+  /// A large request is not read on until it is reserved.
+  bool waits_for_room() const;
   bool is_backed_up(bool) const;
   std::optional<Instant> unfinished_since() const { return unfinished_since_; }
-  /// Whether memory waits for the client. Input behind an open request counts too, such as a part of a WebSocket's
-  /// frame.
-  bool awaits_input() const {
-    return unfinished_since_ ||
-           (http1_.request_open() && context_.account.budget().is_large_request(http1_.held_bytes()));
-  }
+  const Progress& sending() const { return sending_; }
   /// HTTP/1.1 has no pings.
   bool send_ping() { return false; }
 
@@ -58,14 +60,15 @@ class Http1Exchanges final : private port::Task {
  private:
   /// The open exchange has more to do.
   void run() override;
-  /// A large request is not read on until it is reserved.
-  bool waits_for_room() const;
+  void update_sending(std::uint64_t received_bytes, Instant now);
   void pass_response(std::uint64_t bytes_max);
 
   const ConnectionContext context_;
   Http1Session http1_;
   std::optional<HttpExchange> exchange_;
   std::optional<Instant> unfinished_since_;  ///< A request has arrived in part. Each part of its body renews this.
+  Reservation reservation_;
+  Progress sending_;
   bool has_asked_ = false;
 };
 

@@ -21,7 +21,9 @@ console_files_lib = static_library('console_files', include_directories: root_in
 
 api_lib = static_library('api', schema_tables,
   'accounting/labels.cc', 'accounting/ledger.cc', 'accounting/rates.cc', 'accounting/tally.cc', 'calls/call_counts.cc',
-  'calls/call_table.cc', 'calls/memory_budget.cc', 'calls/store_messages.cc', 'client_connection.cc', 'gateway.cc',
+  'calls/call_table.cc', 'calls/copy_grant.cc',
+  'calls/log_queue.cc', 'calls/memory_budget.cc', 'calls/store_messages.cc',
+  'client_connection.cc', 'evictions.cc', 'gateway.cc',
   'grpc/grpc.cc', 'grpc/gzip.cc', 'grpc/rpc.cc', 'http/http1_session.cc', 'http/http_message.cc', 'http/query.cc',
   'http/web_socket.cc', 'http1_exchanges.cc', 'http2/frame_parser.cc', 'http2/header_decoder.cc',
   'http2/header_encoder.cc', 'http2/http2_calls.cc', 'http2/http2_client.cc', 'http2/http2_exchanges.cc',
@@ -29,7 +31,7 @@ api_lib = static_library('api', schema_tables,
   'http2/reservations.cc', 'http2/transport.cc', 'json/json_gateway.cc',
   'json/json_reader.cc', 'json/json_scanner.cc', 'json/json_writer.cc', 'keys/key_call.cc', 'keys/key_request.cc',
   'locks/lock_recipes.cc', 'locks/lock_service.cc', 'routes/console.cc', 'routes/health.cc', 'routes/http_access.cc',
-  'routes/http_call.cc', 'routes/http_exchange.cc', 'routes/page_call.cc', 'socket_queues.cc', 'stalled_clients.cc',
+  'routes/http_call.cc', 'routes/http_exchange.cc', 'routes/page_call.cc', 'socket_queues.cc',
   include_directories: root_inc, dependencies: [base_dep, absl_dep, nghttp2_dep, zlib_dep],
   link_whole: console_files_lib, override_options: 'unity_size=64')
 api_dep = declare_dependency(link_with: api_lib, dependencies: [base_dep, kv_dep, absl_dep, nghttp2_dep, zlib_dep])

@@ -13,29 +13,25 @@ constexpr Duration queue_pause_max = Duration::milliseconds(500);
 
 }  // namespace
 
-SocketQueues::~SocketQueues() {
-  budget_.in_sockets[Pool::answers] -= unsent_bytes_;
-  budget_.in_sockets[Pool::connections] -= unread_bytes_;
-}
-
-bool SocketQueues::is_within_reserve() const {
-  // All sockets share a sixteenth of the pool's size. Each may take more while it holds less than is free of that.
-  return unsent_bytes_ < left_of(budget_.bytes_max(Pool::answers) / 16, budget_.in_sockets[Pool::answers]);
-}
+SocketQueues::~SocketQueues() { replace_part(budget_.socket_bytes, unsent_bytes_ + unread_bytes_, 0); }
 
 bool SocketQueues::on_written(std::uint64_t bytes) {
   written_bytes_ += bytes;
   return written_bytes_ >= 2 * short_queue_bytes;
 }
 
-std::uint64_t SocketQueues::measure(bool is_paused) {
+std::uint64_t SocketQueues::measure(bool is_paused, Instant now) {
   const auto charge = [this](Pool pool, std::uint64_t& charged, std::uint64_t bytes) {
-    const std::uint64_t former = std::exchange(charged, bytes < short_queue_bytes ? 0 : bytes);
-    account_.set(pool, account_.bytes(pool) - former + charged);
-    budget_.in_sockets[pool] += charged - former;
-    return left_of(former, charged);
+    if (bytes < short_queue_bytes) bytes = 0;
+    replace_part(budget_.socket_bytes, charged, bytes);
+    account_.replace(pool, charged, bytes);
   };
-  const std::uint64_t taken = charge(Pool::answers, unsent_bytes_, connection_.unsent_bytes());
+  const std::uint64_t unsent = connection_.unsent_bytes();
+  const std::uint64_t former = std::exchange(undelivered_bytes_, unsent + connection_.unwritten_bytes());
+  const std::uint64_t taken = left_of(former, undelivered_bytes_);
+  const auto passed_ms = static_cast<std::uint64_t>((now - std::exchange(measured_at_, now)).milliseconds());
+  pace_bytes_ = taken + pace_bytes_ * left_of(1'000, passed_ms) / 1'000;
+  charge(Pool::answers, unsent_bytes_, unsent);
   charge(Pool::connections, unread_bytes_, is_paused ? connection_.unread_bytes() : 0);
   const bool has_moved = std::exchange(written_bytes_, 0) > 0 || taken > 0;
   pause_ = std::clamp(has_moved ? Duration() : pause_ * 2, queue_pause_min, queue_pause_max);

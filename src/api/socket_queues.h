@@ -21,14 +21,15 @@ class SocketQueues {
   SocketQueues(const SocketQueues&) = delete;
   SocketQueues& operator=(const SocketQueues&) = delete;
 
+  void on_write(std::uint64_t bytes) { undelivered_bytes_ += bytes; }
   /// The socket has taken a write. Returns whether a measurement is due.
   bool on_written(std::uint64_t bytes);
-  /// Returns by how much the unsent bytes have fallen. Only a connection that `is_paused` leaves bytes unread.
-  std::uint64_t measure(bool is_paused);
+  /// Returns how many more bytes the client has taken. Only a connection that `is_paused` leaves bytes unread.
+  std::uint64_t measure(bool is_paused, Instant now);
   std::uint64_t unsent_bytes() const { return unsent_bytes_; }
-  /// Whether the socket may take another write even if the pool is full. With only one small write under way, a client
-  /// would get one frame for each round trip or delayed acknowledgement, and so would keep the pool full.
-  bool is_within_reserve() const;
+  std::uint64_t unread_bytes() const { return unread_bytes_; }
+  /// About what the client has taken in the last second.
+  std::uint64_t pace_bytes() const { return pace_bytes_; }
   bool are_empty() const { return unsent_bytes_ + unread_bytes_ == 0; }
   /// The time until the next measurement.
   Duration pause() const { return pause_; }
@@ -37,9 +38,12 @@ class SocketQueues {
   const port::Connection& connection_;
   MemoryBudget& budget_;
   Account& account_;
-  std::uint64_t written_bytes_ = 0;  ///< Since the last measurement.
-  std::uint64_t unsent_bytes_ = 0;   ///< In Pool::answers.
-  std::uint64_t unread_bytes_ = 0;   ///< In Pool::connections, because they must not refuse the calls that were read.
+  std::uint64_t written_bytes_ = 0;      ///< Since the last measurement.
+  std::uint64_t undelivered_bytes_ = 0;  ///< At the last measurement, with all writes since.
+  std::uint64_t unsent_bytes_ = 0;       ///< In Pool::answers.
+  std::uint64_t unread_bytes_ = 0;  ///< In Pool::connections, because they must not refuse the calls that were read.
+  std::uint64_t pace_bytes_ = 0;
+  Instant measured_at_;
   Duration pause_;
 };
 

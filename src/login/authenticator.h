@@ -57,6 +57,7 @@ class Authenticator final : public port::Inbox,
   void serve() override;
   void send_away(bool is_away) override { clients_->send_away(is_away); }
   void set_stale(bool is_stale) override { clients_->set_stale(is_stale); }
+  void on_turn(const port::Capacity& capacity) override { clients_->on_turn(capacity); }
   void reply(std::vector<Reply> replies) override;
   void stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) override {
     clients_->stream(std::move(chunks), std::move(ends));

@@ -113,6 +113,9 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
     return is_open() && ::ioctl(socket_, queue, &bytes) == 0 ? static_cast<std::uint64_t>(bytes) : 0;
   }
 
+  /// A job's bytes do not count, because its thread may be changing them.
+  std::uint64_t unwritten_bytes() const { return unsent_.view().size(); }
+
   void discard_on_close() const {
     const linger none{.l_onoff = 1, .l_linger = 0};
     if (is_open()) setsockopt(socket_, SOL_SOCKET, SO_LINGER, &none, sizeof none);
@@ -305,6 +308,7 @@ bool ConnectionAsio::lend(port::Borrower& borrower, Rope& bytes) { return stream
 void ConnectionAsio::pause_reading(bool paused) { stream_->pause_reading(paused); }
 void ConnectionAsio::shut_down() { stream_->shut_down(); }
 std::uint64_t ConnectionAsio::unsent_bytes() const { return stream_->queue_bytes(SIOCOUTQ); }
+std::uint64_t ConnectionAsio::unwritten_bytes() const { return stream_->unwritten_bytes(); }
 std::uint64_t ConnectionAsio::unread_bytes() const { return stream_->queue_bytes(SIOCINQ); }
 void ConnectionAsio::discard_on_close() { stream_->discard_on_close(); }
 std::string_view ConnectionAsio::remote_address() const { return stream_->remote_address(); }

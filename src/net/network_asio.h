@@ -74,6 +74,7 @@ class ConnectionAsio final : public port::Connection {
   void pause_reading(bool paused) override;
   void shut_down() override;
   std::uint64_t unsent_bytes() const override;
+  std::uint64_t unwritten_bytes() const override;
   std::uint64_t unread_bytes() const override;
   void discard_on_close() override;
   std::string_view remote_address() const override;

@@ -33,6 +33,7 @@ class ReadAhead final : public port::Connection, private port::Task {
   }
   void shut_down() override { raw_->shut_down(); }
   std::uint64_t unsent_bytes() const override { return raw_->unsent_bytes(); }
+  std::uint64_t unwritten_bytes() const override { return raw_->unwritten_bytes(); }
   std::uint64_t unread_bytes() const override { return first_.size() + raw_->unread_bytes(); }
   void discard_on_close() override { raw_->discard_on_close(); }
   std::string_view remote_address() const override { return raw_->remote_address(); }

@@ -132,8 +132,6 @@ class LocalMember final : private port::MemberFacts {
   bool has_started() const override { return gateway_.serves_since() != Instant::never(); }
   bool sends_clients_away() const override { return replica().health().sends_clients_away(); }
   bool awaits_peers() const override;
-  bool is_engine_behind() const override { return replica().is_engine_behind(); }
-  bool is_executed(RequestId id) const override { return replica().calls().large_answers.contains(id); }
   const Memory& memory() const override { return replica().memory(); }
   std::string cluster_id() const override;
   std::string members() const override;

@@ -13,19 +13,17 @@ constexpr Duration measure_interval = Duration::milliseconds(10);
 void MemoryMeter::measure(Instant now, std::vector<Input>& inputs) {
   const Memory& memory = of_.host.replica().memory();
   const auto report = [&](Use use, std::uint64_t bytes) {
-    if (memory.is_outdated(use, bytes)) inputs.push_back({{}, MemoryCharged{use, bytes}});
+    if (memory.level(use).is_outdated(bytes)) inputs.push_back({{}, MemoryCharged{use, bytes}});
   };
   report(Use::locks, of_.locks.held_bytes());
   report(Use::peers, of_.link.held_bytes());
   report(Use::recorder, of_.host.recorder_bytes() + (of_.archiver != nullptr ? of_.archiver->held_bytes() : 0));
-  // Idle clients give the gateway no turn.
-  if (memory.excess_of_clients() > 0) of_.gateway.run_soon();
   if (of_.process == nullptr) return;
   // The store's charge is an estimate. If it is much too low, the rest must not count as untracked.
   const mvcc::Store& store = of_.host.replica().store();
   const std::uint64_t charged = store.resident_bytes() + store.values().cached_bytes() + store.values().lent_bytes();
   report(Use::gaps, std::max(store.gap_bytes(), left_of(store.memory().total(), charged + memory.limit_bytes() / 16)));
-  measure_process(now, memory, of_.gateway.budget().socket_bytes(), inputs);
+  measure_process(now, memory, of_.gateway.budget().socket_bytes, inputs);
   if (const port::StorageStatus room = check_room(of_.host.replica()); !room) of_.host.storage_failed(room.error());
 }
 
@@ -49,7 +47,7 @@ void MemoryMeter::measure_process(Instant now, const Memory& memory, std::uint64
     anonymous = of_.process->anonymous_bytes();
   }
   const std::uint64_t other = left_of(anonymous, explained);
-  if (memory.is_outdated(Use::other, other)) inputs.push_back({now, MemoryCharged{Use::other, other}});
+  if (memory.level(Use::other).is_outdated(other)) inputs.push_back({now, MemoryCharged{Use::other, other}});
 }
 
 port::StorageStatus MemoryMeter::check_room(const Replica& replica) {

@@ -20,7 +20,7 @@ class MemoryMeter final : public port::Meter {
  public:
   struct Sources {
     Host& host;
-    api::Gateway& gateway;
+    const api::Gateway& gateway;
     const api::LockService& locks;
     const net::PeerLink& link;
     const std::unique_ptr<archive::Archiver>& archiver;  ///< May be null, like the process.

@@ -91,7 +91,7 @@ void play(BytesView actions) {
       receive(FrameWriter::data(stream, std::string(size, 'x'), false));
     if (action == 3) receive(size == 0 ? FrameWriter::reset(stream, 8) : FrameWriter::data(stream, {}, true));
     if (action == 4) receive(FrameWriter::window_update(stream, size + 1) + FrameWriter::window_update(0, size + 1));
-    if (action == 5) session.use_reserved_room(Instant());
+    if (action == 5) session.use_room(Instant());
     if (action == 6 && !open.empty()) {
       Bytes part = Bytes::copy_of(std::string(size + 1, 'x'));
       const bool is_cut = byte(1) % 2 == 0;
@@ -99,6 +99,7 @@ void play(BytesView actions) {
       const ErrorCode error = byte(1) % 4 == 0 ? ErrorCode::deadline_exceeded : ErrorCode::compacted;
       if (is_cut) session.finish(open.extract(open.begin()).mapped(), status_of(error));
     }
+    if (action == 5 && size % 128 != 0) session.reset(StreamId(stream), &Limits::clients_bytes_max, Instant(), events);
     if (Rope sent; action == 7) session.write_to(sent, size, events);
     for (const CallEvent& event : std::exchange(events, {})) {
       if (const auto* call = get_if<CallReceived>(&event)) open.emplace(call->id, call->stream);
@@ -106,7 +107,7 @@ void play(BytesView actions) {
       if (const auto* call = get_if<CallCanceled>(&event)) PROPERTY(open.erase(call->id) == 1);
     }
     PROPERTY(session.calls_open() == open.size());
-    PROPERTY(lone.account.bytes(Pool::reserved) <= lone.budget.bytes_max(Pool::reserved) + options.message_bytes_max());
+    PROPERTY(lone.account.reserved_bytes() <= lone.budget.level(Pool::requests).mark() + options.message_bytes_max());
   }
 }
 

@@ -37,6 +37,10 @@ def put(value_bytes):
     return prefixed(field(1, b"key") + field(2, bytes(value_bytes)))
 
 
+def is_established(connection):
+    return connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1) == b"\1"
+
+
 class Backpressure(unittest.TestCase):
     def start(self, *arguments, limits="", **options):
         small = [] if TIMES else [f"--limits=clients_bytes_max={BUDGET},client_stall_ms=3600000{limits}"]
@@ -171,12 +175,13 @@ class Backpressure(unittest.TestCase):
     def test_stalled_readers_are_closed_when_their_memory_is_needed(self):
         self.start(limits=",client_stall_ms=200")
         self.calls(self.connect(), 1, b"KV/Put", put(1_400_000))
-        for one in self.connect(scaled(30, 200)):
+        for one in (readers := self.connect(scaled(30, 200))):
             one.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
             one.call(b"KV/Range", prefixed(field(1, b"key")))
             one.write()
-        wait_until(lambda: "closed: stalled for" in self.server.log())
-        line = next(json.loads(line) for line in self.server.log().splitlines() if "closed: stalled for" in line)
+        # The kernel takes a reader's first bytes. So the member may find that it is slow before it has stalled.
+        line = json.loads(wait_until(lambda: re.findall(".* bytes that others need.*", self.server.log()))[0])
+        wait_until(lambda: not all(is_established(one.socket) for one in readers))
         self.assertEqual(line["raise-with"], "--limits=clients_bytes_max=N")
         self.assertRegex(line["client"], r"^127\.[\d.]+:\d+$")
         self.assertLess(self.growth(), 2 * BUDGET + (32 << 20))

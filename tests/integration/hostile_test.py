@@ -17,7 +17,7 @@ from tests.options import LOAD_CLIENT, METASTORE
 from tests.waiting import wait_until
 
 # Under a larger limit, the speed of the attacker would decide how much the server holds.
-MEMORY_LIMIT = 640 << 20
+MEMORY_LIMIT = 320 << 20
 GROWTH_MAX = 256 << 20
 
 

@@ -6,6 +6,7 @@ memory is sampled."""
 import concurrent.futures
 import contextlib
 import copy
+import http.client
 import json
 import os
 import re
@@ -242,6 +243,22 @@ class Limited(unittest.TestCase):
         self.start()
         self.assertTrue(self.put_long_keys(range(100), 8200))
         self.assertGreater(self.store_bytes(self.server), 100 * 10_240)
+
+    def test_paused_http_watchers_wait_for_their_copies_of_an_event(self):
+        self.start("--limits=client_stall_ms=200")
+        client = HttpClient(self, self.server.endpoint)
+        create = {"create_request": {"key": b64("w/"), "range_end": b64("w0")}}
+        watchers = [client.open("POST", "/v3/watch", create) for _ in range(100)]
+        for one in watchers:
+            self.assertTrue(json.loads(one.readline())["result"]["created"])
+        watchers += [client.open("GET", "/keys/w/?prefix&watch&revision=1") for _ in range(100)]
+        client.put_all(["w/1", "w/2"], "x" * 700_000)
+        begun = 0
+        for one in watchers:
+            with contextlib.suppress(OSError, http.client.HTTPException):
+                begun += len(one.read(1_000)) == 1_000
+        self.assertGreater(begun, 0)
+        self.assertEqual(["w/1", "w/2"], client.keys("w/"))
 
     def test_leases_count_at_a_start(self):
         self.server = self.enterContext(Server(METASTORE, ["--unsafe-no-fsync"]))

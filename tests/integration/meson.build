@@ -46,6 +46,7 @@ test('tls, no threads', python_test, args: files('tls_test.py'), env: no_threads
   depends: [metastore, load_client, grpc_client])
 test('http', python_test, args: files('http_test.py'), kwargs: quick, priority: 1, depends: metastore)
 test('backpressure', python_test, args: files('backpressure_test.py'), kwargs: slow, depends: [metastore, load_client])
+test('slow clients', python_test, args: files('slow_clients_test.py'), kwargs: slow, depends: metastore)
 test('backups', python_test, args: files('backup_test.py'), kwargs: slow, depends: [metastore, load_client])
 foreach name, tools : {'3.4': [], '3.7': current_etcd}
   suite = ecosystem + (name == '3.4' ? {'suite': 'slow'} : {})

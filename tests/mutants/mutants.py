@@ -146,7 +146,8 @@ def rotation(variants: list[Variant], turn: int) -> list[Variant]:
     del oracles[third::3]
     groups = [([one for one in variants if one.oracle == oracle], 1) for oracle in oracles]
     groups.append(([one for one in variants if one.scenario], ROTATION_SCRIPTS))
-    groups.append(([one for one in variants if one.story or one.test or one.program], ROTATION_SCRIPTS))
+    groups.append(([one for one in variants if one.story], ROTATION_SCRIPTS - 1))
+    groups.append(([one for one in variants if one.test or one.program], 2))
     names = {group[(turn + i) % len(group)].name for group, count in groups for i in range(count)}
     return [one for one in variants if one.name in names]
 

@@ -26,3 +26,4 @@ test('simulator page', python_test, args: [files('tools_test.py'), 'Page'],
   depends: metastore_sim, suite: 'console', timeout: 300)
 test('hunt', python_test, args: [files('hunt_test.py')],
   depends: metastore_sim, suite: 'seeds', timeout: 300)
+test('crowds', metastore_sim, args: ['crowd', '--seeds', '1..20'], suite: 'seeds', timeout: 300)

@@ -89,20 +89,22 @@ bool CallTable::submit(RequestId id, Bytes request, const port::Credentials& cre
     refuse(id, ErrorCode::no_leader);
     return false;
   }
-  if (!budget_.submit(request.size())) {
+  const bool is_queued = !lacks_leader && budget_.is_large_request(request.size());
+  if (!is_queued && !budget_.may_submit()) {
     call.account->report(budget_.limit(Pool::requests), "a call is refused: too many wait for their answers");
     refuse(id, ErrorCode::too_many_requests);
     return false;
   }
-  call.request_bytes = request.size();
   call.is_submitted = true;
   if (may_be_read(call.method)) call.read = request;
   const WallTime asked_at = call.method == kv::Method::member_add ? loop_.wall_now() : WallTime();
-  if (!lacks_leader && budget_.is_large_request(request.size())) {
-    large_.push_back({{id, call.method, std::move(request), call.deadline, asked_at}, credentials, {}});
+  if (is_queued) {
+    call.log_turn =
+        large_.add({id, call.method, std::move(request), call.deadline, asked_at}, credentials, *call.account);
     post_large();
     return true;
   }
+  charge(call, request.size());
   if (!lacks_leader) {
     inbox_.post_call(ClientRequest{id, call.method, std::move(request), call.deadline, asked_at}, credentials);
     return true;
@@ -114,25 +116,26 @@ bool CallTable::submit(RequestId id, Bytes request, const port::Credentials& cre
   return true;
 }
 
-std::uint64_t CallTable::recount_large() {
-  // The response to an applied write may wait for memory, for as long as clients take to read.
-  std::erase_if(posted_large_,
-                [this](RequestId id) { return id < unary_first_ || unary(id).is_ended || facts_.is_executed(id); });
-  std::uint64_t bytes = 0;
-  for (const RequestId id : posted_large_) bytes += unary(id).request_bytes;
-  return bytes;
+void CallTable::post_large() {
+  while (large_.can_take()) {
+    LogQueue::Waiting next = large_.take();
+    charge(unary(next.request.id), next.request.message.size());
+    inbox_.post_call(std::move(next.request), next.credentials);
+  }
 }
 
-void CallTable::post_large() {
-  for (; !large_.empty() && budget_.has_room_in_log(recount_large()); large_.pop_front()) {
-    Held& next = large_.front();
-    if (unary(next.request.id).sink == nullptr) {
-      take_unary(next.request.id);
-    } else {
-      posted_large_.push_back(next.request.id);
-      inbox_.post_call(std::move(next.request), next.credentials);
-    }
-  }
+void CallTable::on_executed(RequestId id) {
+  // Other parts of the member make requests too.
+  if (id < unary_first_ || id >= unary_first_.plus(unary_.size()) || unary(id).is_ended) return;
+  Call& call = unary(id);
+  release(call);
+  call.awaited = awaited_by(call);
+  call.read = Bytes();
+}
+
+void CallTable::release(Call& call) {
+  if (std::exchange(call.log_turn, 0) != 0) large_.on_executed(call.charged_bytes);
+  budget_.on_executed(std::exchange(call.charged_bytes, 0));
 }
 
 void CallTable::run() {
@@ -215,7 +218,26 @@ void CallTable::send_request(StreamRequest request) {
   ledger_.add(found->second.client, load);
   if (found->second.method == kv::Method::watch)
     ledger_.add_to_prefix(ledger_.prefix_of(watched_key(request.message.view())), load);
-  inbox_.post(std::move(request));
+  post_to_stream(found->first, found->second, std::move(request));
+}
+
+void CallTable::post_to_stream(RequestId id, const Call& stream, Event event) {
+  if (stream.method != kv::Method::snapshot) return inbox_.post(std::move(event));
+  backup_requests_.emplace_back(id, std::move(event));
+}
+
+void CallTable::post_backups() {
+  for (auto& [id, event] : std::exchange(backup_requests_, {})) {
+    if (streams_.contains(id)) inbox_.post(std::move(event));
+  }
+}
+
+std::vector<std::pair<std::uint64_t, port::CallTag>> CallTable::backups() const {
+  std::vector<std::pair<std::uint64_t, port::CallTag>> found;
+  for (const auto& [id, call] : streams_) {
+    if (call.method == kv::Method::snapshot) found.emplace_back(call.account->connection(), call.tag);
+  }
+  return found;
 }
 
 std::pair<BytesView, std::uint64_t> CallTable::backlog_of(RequestId stream) const {
@@ -225,7 +247,7 @@ std::pair<BytesView, std::uint64_t> CallTable::backlog_of(RequestId stream) cons
 }
 
 void CallTable::end_requests(const StreamRequestsEnded& end) {
-  if (streams_.contains(end.id)) inbox_.post(end);
+  if (const auto found = streams_.find(end.id); found != streams_.end()) post_to_stream(end.id, found->second, end);
 }
 
 CallTable::Call& CallTable::unary(RequestId id) {
@@ -237,9 +259,9 @@ CallTable::Call& CallTable::unary(RequestId id) {
 CallTable::Call CallTable::take_unary(RequestId id) {
   Call& call = unary(id);
   ASSERT(!call.is_ended);
+  release(call);
   Call taken = std::move(call);
   unary(id).is_ended = true;
-  budget_.on_answered(taken.request_bytes);
   while (!unary_.empty() && unary_.front().is_ended) {
     unary_.pop_front();
     unary_first_ = unary_first_.next();
@@ -254,7 +276,12 @@ void CallTable::cancel(RequestId id, StatusCode status) {
     on_end(call, status);
     call.sink = nullptr;
     call.account = nullptr;
-    if (may_be_read(call.method) && call.is_submitted) inbox_.post(RequestCanceled{id});
+    if (call.log_turn != 0 && call.charged_bytes == 0) {
+      large_.remove(call.log_turn, id);
+      refuse(id, ErrorCode::deadline_exceeded);
+    } else if (may_be_read(call.method) && call.is_submitted) {
+      inbox_.post(RequestCanceled{id});
+    }
     return;
   }
   const Call stream = std::move(streams_.extract(found).mapped());
@@ -266,7 +293,7 @@ void CallTable::on_drained(const StreamDrained& event) {
   const auto found = streams_.find(event.id);
   if (found == streams_.end()) return;
   Call& call = found->second;
-  call.unsent_bytes -= event.bytes;
+  replace_part(call.unsent_bytes, event.bytes, 0);
   call.withheld_bytes += event.bytes;
   // Returning credit costs the replica a turn, and these streams send many small messages. So their credit is returned
   // in larger amounts. The amount must stay below the smallest window.
@@ -297,7 +324,7 @@ void CallTable::log_call(const Call& call, Instant now) {
                {"remote", std::string(client.address)},
                {"user", std::string(client.user.empty() ? client.certificate : client.user)},
                {"response type", std::string(kv::path(call.method))},
-               {"request size", call.request_bytes},
+               {"request size", std::uint64_t{call.received_bytes}},
                {"response size", call.sent_bytes},
                {"request content", request_content(call.key.view())}}}});
 }

@@ -6,7 +6,6 @@
 #include <absl/container/btree_map.h>
 
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <span>
 #include <utility>
@@ -16,6 +15,7 @@
 #include "api/calls/block_queue.h"
 #include "api/calls/call_context.h"
 #include "api/calls/call_counts.h"
+#include "api/calls/log_queue.h"
 #include "api/calls/memory_budget.h"
 #include "api/calls/session_options.h"
 #include "api/calls/store_messages.h"
@@ -80,7 +80,9 @@ class CallTable final : private port::Task {
   void answer_refused();
   /// Hands on the large requests whose turn has come.
   void post_large();
-  bool has_large_waiting() const { return !large_.empty(); }
+  bool can_post_large() const { return large_.can_take(); }
+  /// Only the response to this request is still to come. That may take as long as its client takes to read.
+  void on_executed(RequestId id);
 
   /// A request for one of the member's own pages. It is not counted among the clients' calls.
   RequestId probe(StoreRequest request, const port::Credentials& credentials, port::CallSink& sink);
@@ -90,6 +92,11 @@ class CallTable final : private port::Task {
   void open_stream(RequestId id, const port::Credentials& credentials);
   void send_request(StreamRequest request);
   void end_requests(const StreamRequestsEnded& end);
+  /// The requests of backups wait for post_backups(), so that the gateway can first end a stalled backup.
+  bool has_new_backups() const { return !backup_requests_.empty(); }
+  void post_backups();
+  /// The connections of the open backups, and their tags there.
+  std::vector<std::pair<std::uint64_t, port::CallTag>> backups() const;
   /// The client has taken a part of an answer.
   void on_drained(const StreamDrained& event);
   /// While the member sends its clients away, their waiting unary calls end. New calls are refused, except Status and
@@ -97,6 +104,8 @@ class CallTable final : private port::Task {
   void send_away(bool is_away);
   /// While its watches are stale too, the streams that wait for events end.
   void set_stale(bool is_stale);
+  /// To be called before accounts are destroyed whose calls have not ended.
+  void drop_waiting() { large_.clear(); }
   bool sends_away(const Account& client) const { return is_away_ && !client.is_local; }
   /// The client no longer wants an answer.
   void cancel(RequestId id, StatusCode status = StatusCode::canceled);
@@ -120,7 +129,8 @@ class CallTable final : private port::Task {
     bool is_ended = false;  ///< It keeps its place until those before it have ended.
     Instant deadline = {};
     Instant began = {};
-    std::uint64_t request_bytes = 0;   ///< As counted in the budget.
+    std::uint64_t charged_bytes = 0;   ///< In the budget, while the replica has the request.
+    std::uint64_t log_turn = 0;        ///< Of a large request, until it is executed. It waits while nothing is charged.
     std::uint64_t unsent_bytes = 0;    ///< Of a stream.
     std::uint64_t withheld_bytes = 0;  ///< Drained, and not reported yet.
     // For the ledger.
@@ -148,8 +158,9 @@ class CallTable final : private port::Task {
   Call take_unary(RequestId id);
   /// The stream that a chunk belongs to: the first one makes a stream of a unary call. Null if it was canceled.
   Call* find_stream(const Chunk& chunk);
-  /// Forgets the large requests that no longer hold up others, and returns the size of the rest.
-  std::uint64_t recount_large();
+  void charge(Call& call, std::uint64_t bytes) { budget_.on_submitted(call.charged_bytes = bytes); }
+  void release(Call& call);
+  void post_to_stream(RequestId id, const Call& stream, Event event);
   void refuse(RequestId id, ErrorCode error) { refused_.push_back({id, error}); }
   /// Ends the stream in the next answer_refused(), if it must go to another member.
   bool turns_away(RequestId id, const Call& stream);
@@ -187,8 +198,8 @@ class CallTable final : private port::Task {
   bool is_away_ = false;
   bool is_stale_ = false;
   std::vector<Held> held_;
-  std::deque<Held> large_;               ///< Large requests that wait for those that the replica has.
-  std::vector<RequestId> posted_large_;  ///< Those that may still be in the log.
+  LogQueue large_{budget_};
+  std::vector<std::pair<RequestId, Event>> backup_requests_;
 };
 
 }  // namespace metastore::api

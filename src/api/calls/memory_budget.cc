@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string>
 
-#include "core/base/assert.h"
 #include "core/base/limit_line.h"
 
 namespace metastore::api {
@@ -16,72 +15,153 @@ constexpr std::uint64_t shared_bytes_min = 128;
 
 }  // namespace
 
-void MemoryBudget::follow(const Memory& memory) {
-  // More large requests at once are no faster.
-  constexpr std::uint64_t reserved_bytes_max = 24 << 20;
+void MemoryBudget::follow(const port::Capacity& capacity) {
+  const Memory& memory = capacity.memory;
   for (const Pool pool : all_pools) {
-    bytes_max_[pool] = memory.budget(use_of(pool));
-    limit_[pool] = memory.limit(use_of(pool));
+    const Use use = use_of(pool);
+    pools_[pool] = {
+        {memory.budget(use), bytes(pool)}, memory.limit(use), memory.charged(use), memory.overflow_bytes(use)};
   }
-  bytes_max_[Pool::reserved] = std::min(bytes_max_[Pool::requests] / 4 + 1, reserved_bytes_max);
+  is_engine_behind_ = capacity.is_engine_behind;
+  has_deferred_ = capacity.has_deferred;
+  const std::uint64_t excess = memory.excess_of_clients();
+  excess_percent_ = excess == 0 ? 0 : 100 * excess / memory.of_clients() + 1;
+  // More requests at once are no faster.
+  constexpr std::uint64_t useful_bytes_max = 48 << 20;
+  submitted_bytes_max_ = std::min(useful_bytes_max, std::min(level(Pool::requests).size, memory.share(Use::log)) / 2);
 }
 
-void MemoryBudget::report(Limit limit, std::string_view client, std::string_view cause) {
-  if (log_ == nullptr) return;
+void MemoryBudget::log(LogLine line) const {
+  if (log_ != nullptr) log_->log({std::move(line)});
+}
+
+void MemoryBudget::report(Limit limit, std::string_view client, std::string_view cause) const {
   LogLine line = limit_line(limit);
   line.fields.push_back({"client", std::string(client)});
   line.fields.push_back({"cause", std::string(cause)});
-  log_->log({std::move(line)});
+  log(std::move(line));
 }
 
-Account* MemoryBudget::take_waiting(Pool pool) {
-  if (waiting_[pool].empty()) return nullptr;
-  Account* const account = waiting_[pool].front();
-  waiting_[pool].pop_front();
-  account->waits_[pool] = false;
-  return account;
+Limit MemoryBudget::refusing_limit(std::uint64_t clients) const {
+  if (clients >= limits_.connections_max) return &Limits::connections_max;
+  return level(Pool::connections).room() > 0 ? nullptr : limit(Pool::connections);
 }
 
-bool MemoryBudget::submit(std::uint64_t bytes) {
-  if (submitted_bytes_ >= bytes_max_[Pool::requests]) return false;
+bool MemoryBudget::is_report_due(Pool pool) const {
+  const PoolLevel& real = level(pool);
+  const PoolLevel reported{real.size, pools_[pool].reported_bytes};
+  return reported.is_outdated(real.held) || reported.is_short() != real.is_short() ||
+         (reported.room() == 0) != (real.room() == 0);
+}
+
+std::uint64_t MemoryBudget::write_bytes_max(std::uint64_t pace_bytes) const {
+  // A write copies even shared bytes. So thousands of slow readers must get small writes, and stay well below the mark.
+  // A fast reader needs what it takes in a round trip, which is less than a quarter of a second.
+  const PoolLevel& answers = level(Pool::answers);
+  return std::max({light_bytes, answers.window(), std::min(pace_bytes / 4, answers.portion())});
+}
+
+bool MemoryBudget::is_needed(Pool pool) const {
+  if (level(pool).room() == 0) return true;
+  if (pool == Pool::answers) return (has_deferred_ || has_waiting_copies()) && level(pool).is_short();
+  return (!unreserved_.empty() || has_waiting_copies()) && allowance(pool) == 0;
+}
+
+bool MemoryBudget::may_copy() const {
+  // One copy is always possible, because the calls that wait for theirs may have filled the pool.
+  if (copies_.under_way == 0) return true;
+  // The replica learns of free room a turn later, so its waiters would never get any.
+  return !has_deferred_ && copies_.promised_bytes < level(Pool::answers).room_below_mark() &&
+         allowance(Pool::requests) > 0;
+}
+
+std::optional<std::uint64_t> MemoryBudget::take_unreserved() {
+  if (unreserved_.empty() || (allowance(Pool::requests) == 0 && reserved_bytes_ > 0)) return std::nullopt;
+  return unreserved_.take();
+}
+
+std::optional<std::uint64_t> MemoryBudget::relieved() const {
+  if (full_.empty() || full_.begin()->first > allowance(Pool::answers)) return std::nullopt;
+  return full_.begin()->second;
+}
+
+std::uint64_t MemoryBudget::allowance(Pool pool) const {
+  const std::uint64_t room = level(pool).room_below_mark();
+  // Responses that have begun go on while the pool is short.
+  if (pool == Pool::answers) return std::max({room, level(pool).portion(), light_bytes});
+  // Under an operator's small limit, the requests that wait need half of it.
+  return std::min(room, left_of(limits_.clients_bytes_max / 2, reserved_bytes_));
+}
+
+void MemoryBudget::on_submitted(std::uint64_t bytes) {
   submitted_bytes_ += bytes;
-  bytes_[Pool::requests] += bytes;
-  if (is_large_request(bytes)) bytes_[Pool::reserved] += bytes;
-  return true;
+  held(Pool::requests) += bytes;
 }
 
-void MemoryBudget::on_answered(std::uint64_t bytes) {
-  submitted_bytes_ -= bytes;
-  bytes_[Pool::requests] -= bytes;
-  if (is_large_request(bytes)) bytes_[Pool::reserved] -= bytes;
+void MemoryBudget::on_executed(std::uint64_t bytes) {
+  replace_part(submitted_bytes_, bytes, 0);
+  replace_part(held(Pool::requests), bytes, 0);
 }
 
 Account::~Account() {
-  for (const Pool pool : all_pools) {
-    set(pool, 0);
-    if (waits_[pool]) budget_.waiting_[pool].erase(places_[pool]);
-  }
+  for (const Pool pool : all_pools) set(pool, 0);
+  budget_.unreserved_.remove(connection_);
+  budget_.full_.erase({full_at_bytes_, connection_});
   budget_.streams_ -= streams_;
 }
 
-bool Account::has_room(Pool pool) const {
-  const std::uint64_t room = budget_.room(pool);
-  // A lack of room for requests refuses calls, so one connection may take most of it.
-  if (pool == Pool::requests) return bytes_[pool] < room * 8;
-  if (pool != Pool::answers) return bytes_[pool] < room;
-  // At the last eighth of this pool, the replica stops the large answers of all clients. Slow readers must not get
-  // there, so the last quarter is for connections that hold little.
-  return bytes_[pool] < std::clamp(2 * left_of(room, budget_.bytes_max(pool) / 4), room / 16, room);
+bool Account::must_wait_to_be_read(std::uint64_t bytes, bool waits_for_window) const {
+  // Large requests wait in the LogQueue or by flow control, so their connection can still be read.
+  const bool has_large_request = reserved_bytes_ > 0 || waits_for(Pool::requests);
+  return budget_.is_replica_behind() && bytes > light_read_bytes && !waits_for_window && !has_large_request;
 }
 
-void Account::wait_for(Pool pool) {
-  if (std::exchange(waits_[pool], true)) return;
-  places_[pool] = budget_.waiting_[pool].insert(budget_.waiting_[pool].end(), this);
+std::uint64_t Account::read_bytes_max() const {
+  // New calls count only after a read, and a call can take 300 times the size of its request.
+  return reserved_bytes_ > 0 ? UINT64_MAX : std::max(light_read_bytes, budget_.level(Pool::requests).room() / 512);
+}
+
+bool Account::has_room_for_small_call() const {
+  const std::uint64_t held = left_of(bytes_[Pool::requests], reserved_bytes_);
+  const auto& pool = budget_.pools_[Pool::requests];
+  // A lack of room refuses calls, so one connection may take most of the pool.
+  if (held / 8 < pool.level.room()) return true;
+  // Beyond the pool, each connection may still have a few calls, as long as the member has memory.
+  return held <= std::min(64 * open_call_bytes, PoolLevel{pool.overflow_bytes, pool.level.held}.portion());
+}
+
+bool Account::may_reserve() const {
+  return reserved_bytes_ < budget_.allowance(Pool::requests) || budget_.reserved_bytes_ == 0;
+}
+
+bool Account::may_wait() const {
+  const PoolLevel& level = budget_.level(Pool::requests);
+  // The last reservation may have passed the mark.
+  const std::uint64_t left = level.size - std::min(budget_.reserved_bytes_, level.mark());
+  return left_of(level.held, budget_.reserved_bytes_) < std::min(left, level.size / 2);
+}
+
+void Account::wait_for_reservation() {
+  budget_.unreserved_.add(connection_);
+  if (std::exchange(has_reserved_, false)) waits_since_[Pool::requests] = budget_.now;
+}
+
+bool Account::has_room_for_answers() const { return bytes_[Pool::answers] <= budget_.allowance(Pool::answers); }
+
+bool Account::update_fullness(bool is_link_busy) {
+  if (const std::uint64_t bytes = has_room_for_answers() ? 0 : bytes_[Pool::answers]; bytes != full_at_bytes_) {
+    if (full_at_bytes_ == 0) waits_since_[Pool::answers] = budget_.now;
+    budget_.full_.erase({std::exchange(full_at_bytes_, bytes), connection_});
+    if (bytes > 0) budget_.full_.emplace(bytes, connection_);
+  }
+  // More would only wait too. Streams that their client has paused do not keep the link busy.
+  const std::uint64_t link_bytes_max = std::max(32 * budget_.limits_.stream_credit_bytes, light_bytes);
+  return full_at_bytes_ > 0 || (is_link_busy && bytes_[Pool::answers] > link_bytes_max);
 }
 
 Limit Account::open_stream() {
   if (budget_.streams_ >= budget_.limits_.streams_max) return &Limits::streams_max;
-  if (!has_room(Pool::connections)) return budget_.limit(Pool::connections);
+  if (bytes_[Pool::connections] >= budget_.level(Pool::connections).room()) return budget_.limit(Pool::connections);
   add(Pool::connections, open_call_bytes);
   ++budget_.streams_;
   ++streams_;
@@ -94,12 +174,19 @@ void Account::close_stream() {
   --streams_;
 }
 
+void Reservation::count(std::uint64_t former, std::uint64_t bytes) {
+  account_->has_reserved_ = account_->has_reserved_ || bytes > 0;
+  replace_part(account_->reserved_bytes_, former, bytes);
+  replace_part(account_->budget_.reserved_bytes_, former, bytes);
+  account_->replace(Pool::requests, former, bytes);
+}
+
 QueuedBytes::QueuedBytes(Bytes bytes, Account* account)
     : bytes_(std::move(bytes)), account_(account), is_shared_(size() >= shared_bytes_min && bytes_.is_shared()) {
   if (account_ == nullptr) return;
   account_->add(Pool::answers, queued_part_bytes + size());
   MemoryBudget& budget = account_->budget_;
-  if (is_shared_ && ++budget.shared_[{bytes_.data(), size()}] > 1) budget.bytes_[Pool::answers] -= size();
+  if (is_shared_ && ++budget.shared_[{bytes_.data(), size()}] > 1) replace_part(budget.held(Pool::answers), size(), 0);
 }
 
 void QueuedBytes::release() {
@@ -107,7 +194,7 @@ void QueuedBytes::release() {
   if (is_shared_) {
     const auto holders = budget.shared_.find({bytes_.data(), size()});
     if (--holders->second > 0) {
-      budget.bytes_[Pool::answers] += size();
+      budget.held(Pool::answers) += size();
     } else {
       budget.shared_.erase(holders);
     }

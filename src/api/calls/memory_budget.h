@@ -1,14 +1,15 @@
-// The memory that a member holds for its clients, by connection. One rule shares it: a connection may take more while
-// it holds less than is free. So a few busy connections leave room for all others. The budget only counts. The gateway
-// hands out room that became free, and evicts stalled clients whose memory is needed (stalled_clients.h).
+// The memory that a member holds for its clients, by connection, and the gateway's rules for who may take more
+// (docs/internals/backpressure.md). One rule shares a pool: a connection may take more while it holds less than is
+// left. So a few busy connections leave room for all others. Other code reports bytes here, and obeys the answers.
 #ifndef METASTORE_API_CALLS_MEMORY_BUDGET_H_
 #define METASTORE_API_CALLS_MEMORY_BUDGET_H_
 
 #include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
 
 #include <array>
 #include <cstdint>
-#include <list>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -16,18 +17,19 @@
 #include "core/base/bytes.h"
 #include "core/base/memory.h"
 #include "core/base/tagged.h"
+#include "core/base/wait_queue.h"
 #include "core/host/port/executors.h"
 
 namespace metastore::api {
 
-/// Each pool empties without room in another one, so nothing waits in a circle.
 enum class Pool : std::uint8_t {
   connections,  ///< With their streaming calls. Without room, new ones are refused.
-  requests,     ///< Open calls and the bytes received for them. Without room, only a few small calls are taken.
-  reserved,     ///< Large requests, from their first bytes until they are answered. Without room, they are not read.
-  answers,      ///< Until a socket has taken them. Without room, the replica produces only small ones.
+  requests,     ///< Open calls, the bytes received for them, and reservations.
+  answers,      ///< Until the client's system has acknowledged them.
 };
-inline constexpr std::array<Pool, 4> all_pools = {Pool::connections, Pool::requests, Pool::reserved, Pool::answers};
+inline constexpr std::array<Pool, 3> all_pools = {Pool::connections, Pool::requests, Pool::answers};
+/// The pools whose bytes are on their way between a client and the replica.
+inline constexpr std::array<Pool, 2> transit_pools = {Pool::requests, Pool::answers};
 
 inline Use use_of(Pool pool) {
   return pool == Pool::connections ? Use::connections : pool == Pool::answers ? Use::answers : Use::requests;
@@ -37,6 +39,9 @@ inline Use use_of(Pool pool) {
 inline constexpr std::uint64_t open_call_bytes = 2'048;
 /// One HTTP/2 frame. A connection that holds no more is light: it is never full, and delays no other.
 inline constexpr std::uint64_t light_bytes = 16'384;
+
+/// A connection that sends no more than this at once never waits to be read.
+inline constexpr std::uint64_t light_read_bytes = 4'096;
 
 template <typename T>
 class PerPool {
@@ -48,65 +53,109 @@ class PerPool {
   std::array<T, all_pools.size()> values_{};
 };
 
-class Account;
+class CopyGrant;
 
 class MemoryBudget {
  public:
   /// `limits` outlives this.
-  explicit MemoryBudget(const Limits& limits) : limits_(limits) { follow(Memory(limits)); }
+  explicit MemoryBudget(const Limits& limits) : limits_(limits) { follow({Memory(limits)}); }
   /// Takes the sizes of the pools from what the rest of the member leaves.
-  void follow(const Memory& memory);
+  void follow(const port::Capacity& capacity);
 
   void log_to(port::Logger& log) { log_ = &log; }
+  void log(LogLine line) const;
   /// Logs that `limit` has refused or ended something of this client.
-  void report(Limit limit, std::string_view client, std::string_view cause);
+  void report(Limit limit, std::string_view client, std::string_view cause) const;
 
-  std::uint64_t bytes(Pool pool) const { return bytes_[pool]; }
-  std::uint64_t bytes_max(Pool pool) const { return bytes_max_[pool]; }
-  /// The last one that gets room may exceed the pool. So no request or answer is too large for it.
-  std::uint64_t room(Pool pool) const {
-    return pool == Pool::reserved && is_engine_behind ? 0 : left_of(bytes_max_[pool], bytes_[pool]);
-  }
+  const PoolLevel& level(Pool pool) const { return pools_[pool].level; }
+  std::uint64_t bytes(Pool pool) const { return level(pool).held; }
   /// The limit that an operator can raise for it.
-  Limit limit(Pool pool) const { return limit_[pool]; }
+  Limit limit(Pool pool) const { return pools_[pool].limit; }
+  /// Whether the replica must be told what the pool holds. Both sides must agree on whether it is short or full.
+  bool is_report_due(Pool pool) const;
+  void on_reported(Pool pool) { pools_[pool].reported_bytes = bytes(pool); }
+  /// The most that one write takes, and that a socket may hold before the next one. `pace_bytes`: see SocketQueues.
+  std::uint64_t write_bytes_max(std::uint64_t pace_bytes) const;
+  /// Whether the pool is full, or a call waits because it is short.
+  bool is_needed(Pool pool) const;
+  /// Whether the pool is so far beyond its size that it threatens the memory limit.
+  bool overflows(Pool pool) const { return bytes(pool) > pools_[pool].overflow_bytes; }
+  /// The part of the clients' connections that must go, because the store needs their memory.
+  std::uint64_t excess_percent() const { return excess_percent_; }
   /// Whether a connection may keep buffers that it does not use now. They count in Pool::requests.
-  bool allows_spare_buffers() const { return bytes_[Pool::requests] < bytes_max_[Pool::requests] / 16; }
-  /// Whether clients wait or are refused because of what others hold.
-  bool is_needed(Pool pool) const {
-    return !waiting_[pool].empty() || (pool != Pool::reserved && bytes_[pool] > bytes_max_[pool] / 4 * 3);
-  }
-  /// The next connection that waits for room, in turn. It must wait again if it needs more. Null if none waits.
-  Account* take_waiting(Pool pool);
-  std::size_t waiting(Pool pool) const { return waiting_[pool].size(); }
+  bool allows_spare_buffers() const { return bytes(Pool::requests) < level(Pool::requests).portion(); }
+  /// The limit that refuses a new connection beside so many clients, or null.
+  Limit refusing_limit(std::uint64_t clients) const;
 
-  /// Counts a request while the replica has it. False if the replica has too many.
-  [[nodiscard]] bool submit(std::uint64_t bytes);
-  void on_answered(std::uint64_t bytes);
-  /// The replica has so many requests or changes that connections which send much must wait.
-  bool is_replica_behind() const { return is_engine_behind || submitted_bytes_ > 2 * bytes_max_[Pool::reserved]; }
-  /// Whether the log, which has `bytes` of large requests, can take another. A small write waits for all entries before
-  /// it, so only a few large ones are there at a time.
-  bool has_room_in_log(std::uint64_t bytes) const { return bytes <= bytes_max_[Pool::reserved] / 12; }
+  /// What one connection may hold of the responses, or of reservations.
+  std::uint64_t allowance(Pool pool) const;
+  /// Whether a call waits for a CopyGrant.
+  bool has_waiting_copies() const { return !copies_.queue.empty(); }
+  /// Whether no such call has been served since then.
+  bool are_copies_blocked(Instant since) const { return has_waiting_copies() && copies_.blocked_since <= since; }
+  /// Whether a connection is full, or has a large request that waits for room.
+  bool has_waiting(Pool pool) const { return pool == Pool::answers ? !full_.empty() : !unreserved_.empty(); }
+  /// The next connection whose large request may find room. It must wait again if it finds none.
+  std::optional<std::uint64_t> take_unreserved();
+  /// A full connection that has room again.
+  std::optional<std::uint64_t> relieved() const;
+
   /// Whether a request of this size needs a reservation.
   bool is_large_request(std::uint64_t bytes) const { return bytes > limits_.stream_window_bytes; }
-  /// Kept by the gateway: see MemberFacts::is_engine_behind(). Large requests then find no room.
-  bool is_engine_behind = false;
-  /// Kept by the connections: the part of each pool that is in the queues of their sockets.
-  PerPool<std::uint64_t> in_sockets;
-  std::uint64_t socket_bytes() const { return in_sockets[Pool::answers] + in_sockets[Pool::connections]; }
+  /// Counts a request from when the replica gets it until the replica has executed it.
+  void on_submitted(std::uint64_t bytes);
+  void on_executed(std::uint64_t bytes);
+  bool may_submit() const { return submitted_bytes_ < level(Pool::requests).size; }
+  /// The replica has so many requests or changes that connections which send much must wait.
+  bool is_replica_behind() const { return is_engine_behind_ || submitted_bytes_ > submitted_bytes_max_; }
+  /// Whether the log, which has `bytes` of large requests, can take another. A small write waits for all entries before
+  /// it, so only a few large ones are there at a time.
+  bool has_room_in_log(std::uint64_t bytes) const { return !is_engine_behind_ && bytes <= submitted_bytes_max_ / 24; }
+
+  /// Kept by the gateway, for the parts that have no clock.
+  Instant now;
+  /// Kept by the connections: the part of the pools that is in the queues of their sockets.
+  std::uint64_t socket_bytes = 0;
 
  private:
   friend class Account;
+  friend class CopyGrant;
   friend class QueuedBytes;
+  friend class Reservation;
+
+  struct PoolState {
+    PoolLevel level;
+    Limit limit = nullptr;
+    std::uint64_t reported_bytes = 0;  ///< As the replica has it.
+    std::uint64_t overflow_bytes = 0;
+  };
+
+  struct Copies {
+    WaitQueue queue;
+    absl::btree_map<std::uint64_t, CopyGrant*> waiting;  ///< By their numbers in the queue.
+    std::uint64_t last_number = 0;
+    std::uint64_t under_way = 0;
+    std::uint64_t promised_bytes = 0;  ///< Of the copies that are granted, and not converted yet.
+    Instant blocked_since;             ///< No waiting copy was granted since then.
+  };
+
+  bool may_copy() const;
+  std::uint64_t& held(Pool pool) { return pools_[pool].level.held; }
 
   const Limits& limits_;
   port::Logger* log_ = nullptr;
-  PerPool<std::uint64_t> bytes_;
-  PerPool<std::uint64_t> bytes_max_;
-  PerPool<Limit> limit_;
-  PerPool<std::list<Account*>> waiting_;
+  PerPool<PoolState> pools_;
+  bool is_engine_behind_ = false;
+  bool has_deferred_ = false;
+  std::uint64_t excess_percent_ = 0;
   std::uint64_t submitted_bytes_ = 0;
+  std::uint64_t submitted_bytes_max_ = 0;
+  std::uint64_t reserved_bytes_ = 0;
   std::uint64_t streams_ = 0;
+  WaitQueue unreserved_;
+  Copies copies_;
+  /// The connections that hold more responses than is left: their bytes and numbers.
+  absl::btree_set<std::pair<std::uint64_t, std::uint64_t>> full_;
   /// How often each shared part is queued, by its address and size. It is only searched, so its order decides nothing.
   absl::btree_map<std::pair<const char*, std::size_t>, std::uint64_t> shared_;
 };
@@ -117,7 +166,7 @@ class Account {
   /// `budget` and the text of `client` outlive this.
   Account(MemoryBudget& budget, std::uint64_t connection, std::string_view client)
       : budget_(budget), connection_(connection), client_(client) {}
-  /// Gives back all that it holds. Requires: its QueuedBytes are destroyed.
+  /// Gives back all that it holds. Requires: its QueuedBytes and reservations are destroyed.
   ~Account();
   Account(const Account&) = delete;
   Account& operator=(const Account&) = delete;
@@ -125,41 +174,97 @@ class Account {
   const MemoryBudget& budget() const { return budget_; }
   std::uint64_t connection() const { return connection_; }
   std::string_view client() const { return client_; }
-  void report(Limit limit, std::string_view cause) { budget_.report(limit, client_, cause); }
+  void report(Limit limit, std::string_view cause) const { budget_.report(limit, client_, cause); }
 
   std::uint64_t bytes(Pool pool) const { return bytes_[pool]; }
+  /// A part of Pool::requests.
+  std::uint64_t reserved_bytes() const { return reserved_bytes_; }
   void add(Pool pool, std::uint64_t bytes) { set(pool, bytes_[pool] + bytes); }
-  void remove(Pool pool, std::uint64_t bytes) { set(pool, bytes_[pool] - bytes); }
-  void set(Pool pool, std::uint64_t bytes) { budget_.bytes_[pool] += bytes - std::exchange(bytes_[pool], bytes); }
-
-  /// Whether this connection may take more of the pool now.
-  bool has_room(Pool pool) const;
-  /// Small calls have a reserve, whatever the others do.
-  bool has_room_for_small_call() const {
-    return has_room(Pool::requests) || bytes_[Pool::requests] <= 64 * open_call_bytes;
+  void remove(Pool pool, std::uint64_t bytes) { set(pool, left_of(bytes_[pool], bytes)); }
+  /// Replaces one part of its bytes. The caller keeps the size of that part in `counted`.
+  void replace(Pool pool, std::uint64_t& counted, std::uint64_t bytes) {
+    set(pool, left_of(bytes_[pool] + bytes, std::exchange(counted, bytes)));
   }
-  /// Asks for a call of ClientConnection::use_room() once the pool has room.
-  void wait_for(Pool pool);
-  bool waits_for(Pool pool) const { return waits_[pool]; }
+
+  /// Whether so many bytes must stay unread until the replica has caught up. `waits_for_window`: its responses wait for
+  /// a WINDOW_UPDATE, which can only be read after these bytes.
+  bool must_wait_to_be_read(std::uint64_t bytes, bool waits_for_window) const;
+  /// How much may be read at once.
+  std::uint64_t read_bytes_max() const;
+  bool has_room_for_small_call() const;
+  /// Whether a large request may arrive now.
+  bool may_reserve() const;
+  /// Whether the first window of a large request may stay, until the request has a reservation.
+  bool may_wait() const;
+  /// Asks for a call of ClientConnection::use_room() once a large request may find room.
+  void wait_for_reservation();
+
+  /// Whether it holds less of the responses than is left.
+  bool has_room_for_answers() const;
+  /// Whether the replica must produce nothing more for this connection. `is_link_busy`: it has bytes that wait only for
+  /// the link. The budget notes a lack of room, for relieved().
+  bool update_fullness(bool is_link_busy);
+  /// Whether it is full for lack of room, or has a large request that waits for room.
+  bool waits_for(Pool pool) const {
+    return pool == Pool::answers ? full_at_bytes_ > 0 : budget_.unreserved_.contains(connection_);
+  }
+  /// Whether it has waited so since then, and got no room in between.
+  bool has_waited_for(Pool pool, Instant since) const { return waits_for(pool) && waits_since_[pool] <= since; }
+
+  bool waits_for_copy() const { return copies_waiting_ > 0; }
 
   /// Streaming calls may stay for long, so they are counted apart. Returns the limit that refuses this one, or null.
   [[nodiscard]] Limit open_stream();
   void close_stream();
 
-  ClientLabel label;      ///< Kept by the call table.
-  bool is_local = false;  ///< Its client runs on this machine, and is never sent away.
+  ClientLabel label;           ///< Kept by the call table.
+  std::uint64_t log_turn = 0;  ///< Kept by the LogQueue.
+  bool is_local = false;       ///< Its client runs on this machine, and is never sent away.
 
  private:
-  friend class MemoryBudget;
+  friend class CopyGrant;
   friend class QueuedBytes;
+  friend class Reservation;
+
+  void set(Pool pool, std::uint64_t bytes) {
+    replace_part(budget_.held(pool), std::exchange(bytes_[pool], bytes), bytes);
+  }
 
   MemoryBudget& budget_;
   const std::uint64_t connection_;
   const std::string_view client_;
   PerPool<std::uint64_t> bytes_;
-  PerPool<bool> waits_;
-  PerPool<std::list<Account*>::iterator> places_;  ///< Valid where it waits.
+  std::uint64_t reserved_bytes_ = 0;
+  std::uint64_t copies_waiting_ = 0;
+  PerPool<Instant> waits_since_;
+  bool has_reserved_ = true;         ///< Since it began to wait for a reservation.
+  std::uint64_t full_at_bytes_ = 0;  ///< Its entry among the full connections. 0: it has none.
   std::uint64_t streams_ = 0;
+};
+
+/// The whole size of a large request. It counts in Pool::requests as long as it exists.
+class Reservation {
+ public:
+  Reservation() = default;
+  /// `account` outlives this.
+  Reservation(Account& account, std::uint64_t bytes) : account_(&account), bytes_(bytes) { count(0, bytes); }
+  Reservation(Reservation&& other) noexcept : account_(other.account_), bytes_(std::exchange(other.bytes_, 0)) {}
+  Reservation& operator=(Reservation other) noexcept {
+    std::swap(account_, other.account_);
+    std::swap(bytes_, other.bytes_);
+    return *this;
+  }
+  ~Reservation() {
+    if (bytes_ > 0) count(bytes_, 0);
+  }
+
+  std::uint64_t bytes() const { return bytes_; }
+
+ private:
+  void count(std::uint64_t former, std::uint64_t bytes);
+
+  Account* account_ = nullptr;
+  std::uint64_t bytes_ = 0;
 };
 
 /// A part of an answer. It counts in Pool::answers as long as it exists.

@@ -115,7 +115,7 @@ const port::Credentials& Http2Calls::completed(port::Credentials& credentials) c
 void Http2Calls::submit_waiting() {
   while (!waiting_.empty() && (is_closed_ || requests_taken_ < limits_.turn_requests)) {
     ++requests_taken_;
-    held_request_bytes_ -= request_bytes(waiting_.front());
+    replace_part(held_request_bytes_, request_bytes(waiting_.front()), 0);
     submit(waiting_.front());
     waiting_.pop_front();
   }
@@ -163,6 +163,12 @@ bool Http2Calls::write_to(Rope& out, std::uint64_t bytes_max) {
 bool Http2Calls::is_backed_up(bool is_writing) const {
   constexpr std::size_t waiting_frames_max = 500;
   return is_writing && http2_.waiting_frames() > waiting_frames_max;
+}
+
+bool Http2Calls::reset(StreamId stream, Limit limit, Instant now) {
+  const bool is_reset = http2_.reset(stream, limit, now, events_);
+  handle_events();
+  return is_reset;
 }
 
 bool Http2Calls::send_ping() {

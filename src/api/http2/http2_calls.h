@@ -50,14 +50,21 @@ class Http2Calls final : public port::CallSink {
   std::uint64_t unsent_reply_bytes() const { return http2_.waiting_bytes() + exchanges_.unsent_bytes(); }
   std::uint64_t held_bytes() const { return held_request_bytes_ + http2_.held_bytes() + exchanges_.held_bytes(); }
   std::uint64_t buffered_bytes() const { return 0; }
-  std::uint64_t use_reserved_room(Instant now) { return http2_.use_reserved_room(now); }
+  /// Whether responses wait for the socket or for the connection's window.
+  bool is_link_busy() const {
+    return http2_.is_link_busy() || (exchanges_.has_ready() && exchanges_.unsent_bytes() > 0);
+  }
+  bool use_room(Instant now) { return http2_.use_room(now); }
+  bool waits_for_room() const { return http2_.waits_for_room(); }
   /// Whether reading must pause because the socket does not take the frames that reading causes. Replies do not count:
   /// resets, window updates and small calls must be read beside a large reply.
   bool is_backed_up(bool is_writing) const;
   std::optional<Instant> unfinished_since() const { return http2_.unfinished_since(); }
-  bool awaits_input() const { return unfinished_since().has_value(); }
-  std::uint64_t stalled_percent(Instant now, Instant by) { return http2_.stalled_percent(now, by); }
-  void reset_stalled(Instant by) { http2_.reset_stalled(by); }
+  /// See Http2Session.
+  void add_holders(Pool pool, Instant since, Instant now, std::vector<Holder>& holders) const {
+    http2_.add_holders(pool, since, now, holders);
+  }
+  bool reset(StreamId stream, Limit limit, Instant now);
   bool send_ping();
 
   void begin_shutdown() { http2_.begin_shutdown(); }

@@ -38,7 +38,7 @@ void Http2Exchanges::wake(Stream& stream) {
 void Http2Exchanges::advance(Instant now, std::uint64_t bytes_max) {
   const Limits& limits = context_.options.limits;
   // The client is slow. When it reads again, the connection is flushed, and that calls this function.
-  if (http2_.waiting_bytes() > limits.connection_write_bytes && !context_.account.has_room(Pool::answers)) return;
+  if (http2_.waiting_bytes() > limits.connection_write_bytes && !context_.account.has_room_for_answers()) return;
   const std::uint64_t waiting_max = http2_.waiting_bytes() + bytes_max;
   std::uint64_t share = std::min<std::uint64_t>(ready_.size(), limits.turn_requests);
   for (; share > 0 && http2_.waiting_bytes() < waiting_max; --share) {
@@ -63,14 +63,14 @@ void Http2Exchanges::advance(Stream& stream, Instant now, std::uint64_t bytes_ma
 void Http2Exchanges::count(Stream& stream) {
   const std::uint64_t bytes =
       exchange_bytes + stream.exchange.held_bytes() + (stream.request ? stream.request->held_bytes() : 0);
-  held_bytes_ += bytes - std::exchange(stream.held_bytes, bytes);
+  replace_part(held_bytes_, std::exchange(stream.held_bytes, bytes), bytes);
   const std::uint64_t unsent = stream.exchange.unsent_bytes();
-  unsent_bytes_ += unsent - std::exchange(stream.unsent_bytes, unsent);
+  replace_part(unsent_bytes_, std::exchange(stream.unsent_bytes, unsent), unsent);
 }
 
 void Http2Exchanges::remove(Stream& stream) {
-  held_bytes_ -= stream.held_bytes;
-  unsent_bytes_ -= stream.unsent_bytes;
+  replace_part(held_bytes_, stream.held_bytes, 0);
+  replace_part(unsent_bytes_, stream.unsent_bytes, 0);
   streams_.erase(StreamId(stream.id));
 }
 

@@ -26,6 +26,7 @@ class Http2Exchanges {
   /// Begins or continues a turn's share of the streams, and gives the session about `bytes_max` of their responses.
   void advance(Instant now, std::uint64_t bytes_max);
   std::uint64_t held_bytes() const { return held_bytes_; }
+  bool has_ready() const { return !ready_.empty(); }
   /// The answers that are not converted into responses yet.
   std::uint64_t unsent_bytes() const { return unsent_bytes_; }
 

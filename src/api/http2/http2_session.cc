@@ -52,6 +52,7 @@ http2::Stream& Http2Session::on_opened() {
   Stream& stream = *unused_.back();
   unused_.pop_back();
   unfinished_.on_part(stream.unfinished, now_);
+  stream.sending.update(0, 1, now_);
   return stream;
 }
 
@@ -68,6 +69,9 @@ void Http2Session::on_body(http2::Stream& opened, BytesView bytes) {
   auto& stream = static_cast<Stream&>(opened);
   if (!stream.is_request_ignored) stream.is_http ? on_http_body(stream, bytes) : on_grpc_body(stream, bytes);
   if (!reservations_.pace(stream)) refuse_at(account_.budget().limit(Pool::requests), stream);
+  count_received(stream);
+  const std::uint64_t awaited_bytes = std::max(stream.reservation.bytes(), stream.reader.expected_bytes()) + 1;
+  stream.sending.update(bytes.size(), stream.unfinished.is_listed ? awaited_bytes : 0, now_);
 }
 
 void Http2Session::on_request_end(http2::Stream& opened) {
@@ -92,8 +96,8 @@ void Http2Session::on_ping() {
 
 void Http2Session::on_sent(http2::Stream& opened, std::uint64_t bytes, std::uint64_t message_bytes) {
   auto& stream = static_cast<Stream&>(opened);
-  waiting_bytes_ -= bytes;
-  stream.taking.on_moved(bytes);
+  replace_part(waiting_bytes_, bytes, 0);
+  stream.taking.update(bytes, stream.body.unsent_bytes(), account_.budget().now);
   stream.was_served = stream.is_counted;
   if (stream.has_ended || message_bytes == 0) return;
   if (stream.drained_bytes == 0) draining_.push_back(&stream);
@@ -115,7 +119,7 @@ Http2Session::Stream& Http2Session::find_call(StreamId id) {
 void Http2Session::on_closed(http2::Stream& closed) {
   auto& stream = static_cast<Stream&>(closed);
   unfinished_.remove(stream.unfinished);
-  waiting_bytes_ -= stream.body.unsent_bytes();
+  replace_part(waiting_bytes_, stream.body.unsent_bytes(), 0);
   cancel_call(stream, *events_);
   if (stream.drained_bytes > 0) std::erase(draining_, &stream);
   reservations_.release(stream);
@@ -136,11 +140,20 @@ void Http2Session::on_closed(http2::Stream& closed) {
   streams_.pop_back();
 }
 
+bool Http2Session::use_room(Instant now) {
+  Stream* const reserved = is_closed_ ? nullptr : reservations_.use_room(now);
+  if (reserved != nullptr) count_received(*reserved);
+  return reserved != nullptr;
+}
+
 void Http2Session::count_received(Stream& stream) {
-  const std::uint64_t bytes = stream.reader.held_bytes() + (stream.message ? stream.message->size() : 0) +
-                              stream.head.context.credentials.token.size() +
-                              (stream.request ? stream.request_head_bytes + stream.request->body.size() : 0);
-  received_bytes_ += bytes - std::exchange(stream.received_bytes, bytes);
+  const std::uint64_t bytes = stream.unreserved_bytes();
+  replace_part(received_bytes_, std::exchange(stream.received_bytes, bytes), bytes);
+}
+
+void Http2Session::count_unsent(Stream& stream, std::uint64_t former_bytes) {
+  replace_part(waiting_bytes_, former_bytes, stream.body.unsent_bytes());
+  stream.taking.update(0, stream.body.unsent_bytes(), account_.budget().now);
 }
 
 void Http2Session::begin_call(Stream& stream) {
@@ -164,7 +177,7 @@ void Http2Session::cancel_all(std::vector<CallEvent>& events) {
   for (const auto& stream : streams_) cancel_call(*stream, events);
 }
 
-void Http2Session::refuse(Stream& stream, const GrpcStatus& status) {
+void Http2Session::drop_request(Stream& stream) {
   unfinished_.remove(stream.unfinished);
   stream.is_request_ignored = true;
   reservations_.release(stream);
@@ -173,9 +186,13 @@ void Http2Session::refuse(Stream& stream, const GrpcStatus& status) {
   stream.request.reset();
   count_received(stream);
   cancel_call(stream, *events_);
+}
+
+void Http2Session::refuse(Stream& stream, const GrpcStatus& status) {
+  drop_request(stream);
   if (stream.is_http) {
     // A response would keep the stream open until the client reads it, and earlier responses still wait.
-    if (waiting_bytes_ > 0 && !account_.has_room(Pool::requests))
+    if (waiting_bytes_ > 0 && !account_.has_room_for_small_call())
       return transport_.reset(stream, http2::Code::refused_stream);
     return send_response(stream, {.head = HttpResponse{status.http_status, plain_text, status.message + '\n'},
                                   .end = ResponseParts::End::whole});
@@ -241,26 +258,43 @@ bool Http2Session::admit(Stream& stream) {
   return limit == nullptr;
 }
 
-std::uint64_t Http2Session::stalled_percent(Instant now, Instant stalled_by) {
-  std::uint64_t unsent = 0;
-  std::uint64_t stalled = 0;
+void Http2Session::add_holders(Pool pool, Instant since, Instant now, std::vector<Holder>& holders) const {
   for (const auto& stream : streams_) {
-    const std::uint64_t bytes = stream->body.unsent_bytes();
-    const bool is_shut = bytes > 0 && transport_.send_window(*stream) <= 0;
-    stream->taking.update(is_shut, bytes, now);
-    unsent += bytes > 0 ? 1 : 0;
-    stalled += stream->taking.lacking_since() <= stalled_by ? 1 : 0;
+    const bool is_arriving = pool == Pool::requests && stream->unfinished.is_listed;
+    const Progress& progress = is_arriving ? stream->sending : stream->taking;
+    // With an open window, an answer waits for the link.
+    const bool is_stalled = progress.is_stalled(since) && (is_arriving || transport_.send_window(*stream) <= 0);
+    // An open call counts among the requests until its answer has left. That is little, unless it stays for ever.
+    const bool holds = pool == Pool::answers || is_arriving || (is_stalled && !stream->is_counted);
+    if (!holds || !progress.is_behind(since)) continue;
+    const std::uint64_t bytes = pool == Pool::answers
+                                    ? stream->body.unsent_bytes()
+                                    : open_call_bytes + stream->received_bytes + stream->reservation.bytes();
+    holders.push_back({is_stalled ? Holder::Kind::stalled_stream : Holder::Kind::slow_stream, account_.connection(),
+                       stream->number(), bytes, progress.pause(now), progress.bytes_a_second(now)});
   }
-  return unsent == 0 ? 0 : 100 * stalled / unsent;
 }
 
-void Http2Session::reset_stalled(Instant stalled_by) {
-  for (const auto& stream : streams_) {
-    if (stream->taking.lacking_since() > stalled_by) continue;
+bool Http2Session::reset(StreamId id, Limit limit, Instant now, std::vector<CallEvent>& events) {
+  auto* const stream = static_cast<Stream*>(transport_.find(id.value()));
+  if (stream == nullptr || (stream->body.unsent_bytes() == 0 && !stream->unfinished.is_listed)) return false;
+  const bool takes_status = !stream->has_answer_begun() && (stream->request || stream->reader.expected_bytes() > 0);
+  now_ = now;
+  events_ = &events;
+  if (takes_status) {
+    refuse(*stream, {StatusCode::unavailable,
+                     "metastore: the request arrives too slowly, and memory is short (" + flag_of(limit) + ")",
+                     stream->is_http ? 503 : 200});
+  } else {
+    drop_request(*stream);
+    replace_part(waiting_bytes_, stream->body.unsent_bytes(), 0);
+    stream->body.clear();
     stream->taking = {};
     // gRPC reports this code as Internal, after which etcd's client opens its watches again.
     transport_.reset(*stream, http2::Code::internal_error);
   }
+  events_ = nullptr;
+  return true;
 }
 
 void Http2Session::on_grpc_headers(Stream& stream) {
@@ -306,7 +340,6 @@ void Http2Session::on_grpc_body(Stream& stream, BytesView bytes) {
   } else {
     unfinished_.on_part(stream.unfinished, now_);
   }
-  count_received(stream);
   if (error) refuse(stream, *error);
 }
 
@@ -331,20 +364,19 @@ void Http2Session::on_grpc_request_end(Stream& stream) {
 
 void Http2Session::send(StreamId id, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) {
   Stream& stream = find_call(id);
-  waiting_bytes_ -= stream.body.unsent_bytes();
+  const std::uint64_t former_bytes = stream.body.unsent_bytes();
   if (message_bytes.has_value()) stream.body.begin_message(*message_bytes);
   for (Bytes& part : parts) stream.body.add(std::move(part));
-  waiting_bytes_ += stream.body.unsent_bytes();
+  count_unsent(stream, former_bytes);
   stream.has_answer_begun() ? transport_.resume(stream) : transport_.begin_answer(stream);
 }
 
 void Http2Session::send_bundle(StreamId id, std::span<Bytes> parts) {
   Stream& stream = find_call(id);
   ASSERT(stream.body.is_complete());
-  for (Bytes& part : parts) {
-    waiting_bytes_ += part.size();
-    stream.body.add_unframed(std::move(part));
-  }
+  const std::uint64_t former_bytes = stream.body.unsent_bytes();
+  for (Bytes& part : parts) stream.body.add_unframed(std::move(part));
+  count_unsent(stream, former_bytes);
   stream.has_answer_begun() ? transport_.resume(stream) : transport_.begin_answer(stream);
 }
 
@@ -355,6 +387,7 @@ void Http2Session::finish(StreamId id, const GrpcStatus& status) {
   end_call(stream);
   stream.is_request_ignored = !is_ok;
   if (!is_ok) reservations_.release(stream);
+  count_received(stream);
   end_answer(stream, status);
 }
 
@@ -426,10 +459,10 @@ void Http2Session::respond(StreamId id, const ResponseParts& parts) {
 
 void Http2Session::send_response(Stream& stream, const ResponseParts& parts) {
   const bool is_whole = parts.end == ResponseParts::End::whole;
-  waiting_bytes_ -= stream.body.unsent_bytes();
+  const std::uint64_t former_bytes = stream.body.unsent_bytes();
   if (is_whole && !stream.is_head) stream.body.add_unframed(Bytes::copy_of(parts.head->body));
   for (const std::string& chunk : parts.chunks) stream.body.add_unframed(Bytes::copy_of(chunk));
-  waiting_bytes_ += stream.body.unsent_bytes();
+  count_unsent(stream, former_bytes);
   parts.head ? transport_.begin_answer(stream, headers_of(*parts.head, is_whole)) : transport_.resume(stream);
   if (parts.end == ResponseParts::End::none) return;
   transport_.end_answer(stream, parts.end == ResponseParts::End::broken ? http2::Ending::reset : http2::Ending::body);

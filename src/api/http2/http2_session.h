@@ -112,15 +112,16 @@ class Http2Session final : private http2::TransportUser {
   void write_to(Rope& out, std::size_t bytes, std::vector<CallEvent>& events);
   /// Replies that wait for flow control or for the socket.
   std::uint64_t waiting_bytes() const { return waiting_bytes_; }
-  /// The memory of incomplete messages, and of open streams besides those of streaming calls.
+  /// The memory of incomplete messages without a reservation, and of open streams besides those of streaming calls.
   std::uint64_t held_bytes() const;
-  /// Lets the client send the rest of one large request that waits for room. Returns its size, or 0.
-  std::uint64_t use_reserved_room(Instant now) { return is_closed_ ? 0 : reservations_.use_room(now); }
-  /// The percentage of the streams with unsent answers whose windows the client has kept shut since `stalled_by`. Only
-  /// these calls note how long a window is shut.
-  std::uint64_t stalled_percent(Instant now, Instant stalled_by);
-  /// Resets those streams.
-  void reset_stalled(Instant stalled_by);
+  /// See Reservations.
+  bool use_room(Instant now);
+  bool waits_for_room() const { return reservations_.has_waiting(); }
+  bool is_link_busy() const { return waiting_bytes_ > 0 && transport_.has_queued_bodies(); }
+  /// Adds the streams that have been stalled or slow since `since`.
+  void add_holders(Pool pool, Instant since, Instant now, std::vector<Holder>& holders) const;
+  /// Ends a stream for lack of memory, and frees its bytes. False if it no longer waits for its client.
+  bool reset(StreamId stream, Limit limit, Instant now, std::vector<CallEvent>& events);
   /// Frames that wait to be written, without DATA.
   std::size_t waiting_frames() const { return transport_.waiting_frames(); }
   /// Since when the client has sent nothing more of a preface, headers or message that it began. The oldest one counts.
@@ -179,10 +180,14 @@ class Http2Session final : private http2::TransportUser {
   bool admit(Stream& stream);
   void refuse_at(Limit limit, Stream& stream);
   void count_received(Stream& stream);
+  /// The body has grown from `former_bytes`.
+  void count_unsent(Stream& stream, std::uint64_t former_bytes);
   void begin_call(Stream& stream);
   void end_call(Stream& stream);
   void cancel_call(Stream& stream, std::vector<CallEvent>& events);
   void cancel_all(std::vector<CallEvent>& events);
+  /// Frees the request, ignores its rest, and cancels the call.
+  void drop_request(Stream& stream);
   /// The client has broken a rule: the call fails with `status`, whatever has become of it.
   void refuse(Stream& stream, const GrpcStatus& status);
 

@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <optional>
 
+#include "api/calls/progress.h"
 #include "api/calls/session_options.h"
-#include "api/calls/stall_timer.h"
 #include "api/grpc/grpc.h"
 #include "api/http2/request_head.h"
 #include "api/http2/stream.h"
@@ -21,16 +21,17 @@ namespace metastore::api {
 /// The state of one call, from its first header until its stream is closed.
 struct CallState {
   CallHead head;
-  std::optional<Bytes> message;      ///< The request of a unary call, until it is handed out.
-  bool is_request_ignored = false;   ///< The call has failed: whatever else the client sends for it is dropped.
-  RequestId id;                      ///< 0 until the request of a unary call, or the head of a stream, is complete.
-  bool has_begun = false;            ///< The call was reported by an event.
-  bool has_ended = false;            ///< finish() was called, or the call was canceled.
-  std::uint64_t drained_bytes = 0;   ///< Sent in this write_to, before the call has ended.
-  StallTimer taking;                 ///< Of the answer, while the stream's window is shut.
-  bool is_counted = false;           ///< A streaming call, which counts in limits.streams_max.
-  bool was_served = false;           ///< Such a call has sent a response.
-  std::uint64_t reserved_bytes = 0;  ///< For the request that is arriving.
+  std::optional<Bytes> message;     ///< The request of a unary call, until it is handed out.
+  bool is_request_ignored = false;  ///< The call has failed: whatever else the client sends for it is dropped.
+  RequestId id;                     ///< 0 until the request of a unary call, or the head of a stream, is complete.
+  bool has_begun = false;           ///< The call was reported by an event.
+  bool has_ended = false;           ///< finish() was called, or the call was canceled.
+  std::uint64_t drained_bytes = 0;  ///< Sent in this write_to, before the call has ended.
+  Progress sending;                 ///< Of a request that has arrived in part.
+  Progress taking;                  ///< Of the answer.
+  bool is_counted = false;          ///< A streaming call, which counts in limits.streams_max.
+  bool was_served = false;          ///< Such a call has sent a response.
+  Reservation reservation;          ///< For the request that is arriving.
 
   bool is_http = false;                  ///< The request is not gRPC. Only such streams use the following fields.
   bool is_head = false;                  ///< Its method is HEAD.
@@ -46,6 +47,14 @@ struct CallStream : http2::Stream, CallState {
         place(place_),
         headers(options.limits.header_bytes_max),
         reader(options.message_bytes_max()) {}
+
+  /// The memory of its request, without what its reservation covers.
+  std::uint64_t unreserved_bytes() const {
+    const std::uint64_t held = reader.held_bytes() + (message ? message->size() : 0) +
+                               head.context.credentials.token.size() +
+                               (request ? request_head_bytes + request->body.size() : 0);
+    return left_of(held, reservation.bytes());
+  }
 
   std::size_t place;  ///< In the session's list.
   RequestHead headers;

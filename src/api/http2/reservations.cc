@@ -6,20 +6,20 @@
 namespace metastore::api {
 
 bool Reservations::pace(CallStream& stream) {
-  const std::uint64_t expected = stream.reserved_bytes > 0 ? 0 : expected_bytes(stream);
+  const std::uint64_t expected = stream.reservation.bytes() > 0 ? 0 : expected_bytes(stream);
   if (!account_.budget().is_large_request(expected)) {
     transport_.open_window(stream);
     return expected == 0 || account_.has_room_for_small_call();
   }
-  if (without_room_.empty() && account_.has_room(Pool::reserved)) {
+  if (without_room_.empty() && account_.may_reserve()) {
     reserve(stream);
     return true;
   }
   // Now it is not the client that leaves the request unfinished.
   unfinished_.remove(stream.unfinished);
   without_room_.insert(stream.number());
-  account_.wait_for(Pool::reserved);
-  return account_.has_room(Pool::requests);
+  account_.wait_for_reservation();
+  return account_.may_wait();
 }
 
 std::uint64_t Reservations::expected_bytes(const CallStream& stream) const {
@@ -35,29 +35,24 @@ std::uint64_t Reservations::expected_bytes(const CallStream& stream) const {
 }
 
 void Reservations::reserve(CallStream& stream) {
-  stream.reserved_bytes = expected_bytes(stream);
-  account_.add(Pool::reserved, stream.reserved_bytes);
+  stream.reservation = {account_, expected_bytes(stream)};
   if (!stream.is_http) stream.reader.allocate_message();
   // The client may have sent a first window before it read our settings. Its own count is then lower by that.
-  transport_.open_window(stream, stream.reserved_bytes + http2::first_window_bytes);
+  transport_.open_window(stream, stream.reservation.bytes() + http2::first_window_bytes);
 }
 
-std::uint64_t Reservations::use_room(Instant now) {
-  if (without_room_.empty() || transport_.has_failed()) return 0;
-  std::uint64_t bytes = 0;
-  if (account_.has_room(Pool::reserved)) {
-    CallStream& stream =
-        static_cast<CallStream&>(*transport_.find(without_room_.extract(without_room_.begin()).value()));
-    reserve(stream);
-    unfinished_.on_part(stream.unfinished, now);
-    bytes = stream.reserved_bytes;
-  }
-  if (!without_room_.empty()) account_.wait_for(Pool::reserved);
-  return bytes;
+CallStream* Reservations::use_room(Instant now) {
+  if (!has_waiting() || !account_.may_reserve()) return nullptr;
+  auto& stream = static_cast<CallStream&>(*transport_.find(without_room_.extract(without_room_.begin()).value()));
+  reserve(stream);
+  unfinished_.on_part(stream.unfinished, now);
+  stream.sending.update(0, stream.reservation.bytes(), now);
+  return &stream;
 }
 
 void Reservations::release(CallStream& stream) {
-  account_.remove(Pool::reserved, std::exchange(stream.reserved_bytes, 0));
+  stream.reservation = {};
+  stream.sending = {};
   if (!without_room_.empty()) without_room_.erase(stream.number());
 }
 

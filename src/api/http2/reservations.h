@@ -21,8 +21,9 @@ class Reservations {
   /// Some of a body was taken. Lets the client send more, unless the request must wait for room. False if there is no
   /// room to wait either.
   [[nodiscard]] bool pace(CallStream& stream);
-  /// Lets the client send the rest of one request that waits. Returns its size, or 0.
-  std::uint64_t use_room(Instant now);
+  /// Lets the client send the rest of one request that waits. Returns its stream, or null if there is no room.
+  CallStream* use_room(Instant now);
+  bool has_waiting() const { return !without_room_.empty() && !transport_.has_failed(); }
   /// The request that was arriving is complete, or never will be.
   void release(CallStream& stream);
 

@@ -94,6 +94,8 @@ class Transport {
   /// Ends an unused connection by a GOAWAY with last stream 0, so that its client dials again.
   void dismiss();
   bool has_preface() const { return parser_.has_preface(); }
+  /// Whether bodies wait for the socket or for the connection's window, and not for their own windows.
+  bool has_queued_bodies() const { return !urgent_.empty() || !ordinary_.empty() || !due_.empty(); }
   /// Frames that wait to be written, without bodies and trailers.
   std::size_t waiting_frames() const { return control_frames_ + heads_owed_; }
   /// Nothing more will be read, and everything is written.

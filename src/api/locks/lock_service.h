@@ -49,6 +49,7 @@ class LockService final : public port::Inbox, public port::ClientExecutor, priva
   void serve() override { clients_->serve(); }
   void send_away(bool is_away) override { clients_->send_away(is_away); }
   void set_stale(bool is_stale) override { clients_->set_stale(is_stale); }
+  void on_turn(const port::Capacity& capacity) override { clients_->on_turn(capacity); }
   void reply(std::vector<Reply> replies) override;
   void stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) override;
 

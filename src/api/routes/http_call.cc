@@ -87,7 +87,7 @@ void HttpCall::send_requests(Http1Session* web_socket) {
   }
   for (std::uint64_t share = options_.limits.turn_requests; phase_ == Phase::asking && !status_; --share) {
     // The next write runs this function again.
-    if (unsent_bytes_ > 0 && !account_.has_room(Pool::answers)) return;
+    if (unsent_bytes_ > 0 && !account_.has_room_for_answers()) return;
     if (share == 0 || (web_socket != nullptr && !json->has_requests())) return on_ready_.run();
     std::optional<Bytes> request = take_request();
     if (!request) return;
@@ -156,10 +156,12 @@ void HttpCall::fail(GrpcStatus status) {
 
 void HttpCall::drop_parts() {
   parts_.clear();
+  copy_.release();
   unsent_bytes_ = 0;
 }
 
 void HttpCall::write(std::uint64_t bytes_max) {
+  copy_.on_sent();
   std::uint64_t drained_bytes = 0;
   // A short line is finished at once.
   const auto has_room = [&] { return drained_bytes < bytes_max || (is_within_line_ && line_bytes_ == 0); };
@@ -172,8 +174,9 @@ void HttpCall::write(std::uint64_t bytes_max) {
   if (id_ && drained_bytes > 0) calls_.on_drained({*id_, drained_bytes});
   if (parts_.empty() && status_) return end_response();
   // Without a write, nothing else would bring the next turn.
-  if (response_.body.empty() && !parts_.empty()) on_ready_.run();
+  if (response_.body.empty() && !parts_.empty() && !copy_.is_waiting()) on_ready_.run();
   send_body();
+  if (out_.chunks.empty()) copy_.on_sent();
 }
 
 std::uint64_t HttpCall::long_line_bytes(const JsonCall& json) const {
@@ -199,10 +202,13 @@ Result<bool, GrpcStatus> HttpCall::convert_to_line(JsonCall& json, std::uint64_t
 
 Result<bool, GrpcStatus> HttpCall::convert_to_events(KeyCall& keys) {
   const Part& part = parts_.front();
+  const std::uint64_t bytes = part.bytes.size() + std::min<std::uint64_t>(part.left_bytes, whole_message_bytes_max);
+  if (message_.empty() && bytes > light_bytes && !copy_.ask(bytes)) return false;
   message_.append(part.bytes.view());
   if (!part.ends_message() && (message_.size() < whole_message_bytes_max || !are_whole_fields(message_))) return true;
   auto is_finished = keys.write(message_, part.ends_message(), response_, UINT64_MAX);
   std::string().swap(message_);
+  copy_.on_converted();
   return is_finished;
 }
 
@@ -243,7 +249,7 @@ void HttpCall::end_response() {
 }
 
 std::uint64_t HttpCall::held_bytes() const {
-  return message_.size() + context_.credentials.token.size() +
+  return left_of(message_.size(), copy_.reserved_bytes()) + context_.credentials.token.size() +
          visit([](const auto& format) { return format.held_bytes(); }, format_);
 }
 

@@ -154,6 +154,36 @@ TEST_CASE("JSON watchers share a long event, and each gets it as one chunk or on
   CHECK(plain.take().ends_with("\r\n\r\n" + hexadecimal(text.size() + 1) + "\r\n" + text + "\n\r\n"));
 }
 
+TEST_CASE("watchers of the key API take turns at the memory, and all get it") {
+  const std::string value(500'000, 'v');
+  const Bytes event =
+      kv::build_message([&](auto& out) { out.message(11, [&] { out.message(2, [&] { out.text(5, value); }); }); });
+  constexpr std::uint64_t pool_bytes = 8'000'000;
+  testing::TestMember member({.limits = {.answers_bytes_max = pool_bytes}});
+  std::vector<Chunk> first;
+  for (std::uint64_t id = 1; id <= 50; ++id) {
+    member.exchange(member.connect(), "GET /keys/a?watch HTTP/1.1\r\nHost: a\r\n\r\n");
+    first.push_back({RequestId(id), 2 * event.size(), {event}});
+  }
+  member.inbox.stream_events.clear();
+  member.gateway.stream(std::move(first), {});
+  std::uint64_t served = 0;
+  for (int round = 0; round < 100; ++round) {
+    // The replica sends the second half once the first one is taken.
+    for (const Event& input : std::exchange(member.inbox.stream_events, {})) {
+      const auto* drained = get_if<StreamDrained>(&input);
+      if (drained == nullptr || (served >> drained->id.value() & 1) != 0) continue;
+      served |= std::uint64_t{1} << drained->id.value();
+      member.gateway.stream({{drained->id, 0, {event}}}, {});
+    }
+    member.loop.settle();
+    const MemoryBudget& budget = member.gateway.budget();
+    CHECK(budget.bytes(Pool::answers) + budget.bytes(Pool::requests) < 2 * pool_bytes);
+    member.settle();
+  }
+  for (const auto& socket : member.sockets) CHECK(socket->take().size() > 1'330'000);
+}
+
 TEST_CASE("a stream that fails within a frame sends nothing more") {
   testing::TestMember member;
   testing::FakeSocket& web = member.connect();

@@ -76,6 +76,7 @@ struct FakeSocket {
   std::string written;
   std::string common_name;
   std::uint64_t unsent_bytes = 0;
+  std::uint64_t unwritten_bytes = 0;
   int writes = 0;
   bool writing = false;
   bool paused = false;
@@ -105,6 +106,7 @@ class FakeConnection final : public port::Connection {
   void pause_reading(bool paused) override { socket_.paused = paused; }
   void shut_down() override { socket_.shut_down = true; }
   std::uint64_t unsent_bytes() const override { return socket_.unsent_bytes; }
+  std::uint64_t unwritten_bytes() const override { return socket_.unwritten_bytes; }
   void discard_on_close() override { socket_.discards = true; }
   std::string_view remote_address() const override { return "127.0.0.1:1"; }
   bool is_encrypted() const override { return !socket_.common_name.empty(); }
@@ -150,8 +152,6 @@ class FakeFacts final : public port::MemberFacts {
   Instant awaits_leader_until(Instant) const override { return leader_awaited_until; }
   const Memory& memory() const override { return charged; }
   bool is_learner() const override { return learner; }
-  bool is_engine_behind() const override { return engine_behind; }
-  bool is_executed(RequestId id) const override { return id == executed; }
   std::vector<std::string> alarms() const override { return raised; }
   port::Versions versions() const override { return known; }
   std::string cluster_id() const override { return "c1"; }
@@ -168,8 +168,6 @@ class FakeFacts final : public port::MemberFacts {
   bool learner = false;
   Limits limits;
   Memory charged{limits};
-  bool engine_behind = false;
-  RequestId executed;
   std::vector<std::string> raised;
   port::Versions known{"3.7.1", "3.7.0", "3.7.0"};
 };

@@ -53,6 +53,10 @@ struct TestMember {
     replies.push_back({id, std::move(result)});
     gateway.reply(std::move(replies));
   }
+  /// The replica has had a turn.
+  void report(bool is_engine_behind = false, bool has_deferred = false, std::vector<RequestId> executed = {}) {
+    gateway.on_turn({facts.charged, is_engine_behind, has_deferred, executed});
+  }
   void close(FakeSocket& socket) {
     socket.user->on_closed();
     loop.settle();

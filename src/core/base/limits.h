@@ -45,7 +45,7 @@ inline constexpr std::uint64_t no_bound = std::uint64_t{1} << 40;
   X(snapshot_part_bytes, 131'072, "bytes", "rows in one message of a snapshot; a single larger row is sent alone")     \
   X(snapshot_window_bytes, 8'388'608, "bytes", "snapshot data sent to a peer and not yet written there")               \
   X(snapshot_keys_a_step, 5'000, "keys", "keys scanned for snapshots in one step, which keeps it near 1 ms")           \
-  X(backups_max, 20, "calls", "concurrent Snapshot calls; beyond it: too many requests")                               \
+  X(backups_max, 20, "calls", "concurrent Snapshot calls; one more ends a stalled one, or gets: too many requests")    \
   X(upkeep_slice_bytes, 1'048'576, "bytes",                                                                            \
     "rows that the engine checks, copies or exports between two checkpoints; it erases four times as much")            \
   X(upkeep_rest_us, 4'000, "microseconds", "pause between upkeep slices while checkpoints are written")                \
@@ -71,7 +71,7 @@ inline constexpr std::uint64_t no_bound = std::uint64_t{1} << 40;
   X(range_keys_a_step, 5'000, "keys", "keys scanned for ranges in one step, which keeps it near 1 ms")                 \
   X(range_bytes_a_step, 1'048'576, "bytes", "response data built or written in one step, to keep it near 1 ms")        \
   X(range_chunk_bytes, 131'072, "bytes", "one chunk of a large response")                                              \
-  X(ranges_held_bytes, 67'108'864, "bytes", "requests and sorted keys of ranges; beyond it: too many requests")        \
+  X(ranges_held_bytes, no_bound, "bytes", "requests and sorted keys of ranges; beyond it: too many requests")          \
   X(reply_bytes_max, 2'147'483'647, "bytes", "one response; gRPC clients accept no more, and etcd sends no more")      \
   X(pinned_bytes_max, 2'147'483'648, "bytes",                                                                          \
     "compacted history or log kept for readers, by default the quota; beyond it the oldest reader is canceled")        \
@@ -79,9 +79,9 @@ inline constexpr std::uint64_t no_bound = std::uint64_t{1} << 40;
   X(header_bytes_max, 65'536, "bytes", "request headers of one stream or HTTP/1.1 request")                            \
   X(clients_bytes_max, no_bound, "bytes",                                                                              \
     "memory for clients' requests; beyond it large ones are refused. It bounds responses too")                         \
-  X(answers_bytes_max, 100'663'296, "bytes", "backpressure: unread responses; beyond it large responses wait")         \
+  X(answers_bytes_max, no_bound, "bytes", "memory for unread responses; from three quarters on, large ones wait")      \
   X(client_stall_ms, 3'000, "milliseconds",                                                                            \
-    "time without progress after which a connection is closed, if others wait for its memory")                         \
+    "time after which a stalled or slow client may lose its stream or connection, if memory is short")                 \
   X(client_deadline_ms, 60'000, "milliseconds", "timeout of a stalled partial request; its connection is closed")      \
   X(stream_window_bytes, 65'535, "bytes",                                                                              \
     "HTTP/2 flow control: sent ahead on one stream; a larger request needs room")                                      \

@@ -7,17 +7,30 @@ constexpr std::uint64_t mebibyte = 1 << 20;
 
 }  // namespace
 
+bool PoolLevel::is_outdated(std::uint64_t bytes) const {
+  const std::uint64_t error = left_of(bytes, held) + left_of(held, bytes);
+  return error > std::min(size / 16, 2 * mebibyte);
+}
+
 std::uint64_t Memory::program_bytes() const { return std::min(20 * mebibyte, limit_bytes() / 4); }
 
 std::uint64_t Memory::usable() const { return limit_bytes() - program_bytes() - limit_bytes() / 8; }
 
 std::uint64_t Memory::reserve() const { return std::min(3 * mebibyte, limit_bytes() / 32) + limit_bytes() / 256; }
 
-std::uint64_t Memory::share(Use use) const {
+std::uint64_t Memory::left_for(Use use) const {
   const std::uint64_t firm = total_ - charged(Use::cache) - std::min(charged(Use::other), program_bytes());
+  const bool is_of_clients = use == Use::connections || use == Use::watchers || use == Use::locks;
+  const std::uint64_t yielding = is_of_clients ? charged(Use::requests) + charged(Use::answers) : 0;
+  return left_of(usable(), left_of(firm, (use == Use::cache ? 0 : charged(use)) + yielding));
+}
+
+std::uint64_t Memory::share(Use use) const {
+  const std::uint64_t free = left_for(use);
   // The others must be able to grow before the cache has yielded. A large delete is faster than that.
-  if (use == Use::cache) return left_of(usable(), firm + 4 * reserve() + deletion_bytes_);
-  const std::uint64_t free = left_of(usable(), left_of(firm, charged(use)));
+  if (use == Use::cache) return left_of(free, 4 * reserve() + deletion_bytes_);
+  if (use == Use::requests || use == Use::answers)
+    return std::max({reserve(), free / 4, left_of(free, deletion_bytes_) / 8 * 7});
   if (use != Use::connections) return std::max(reserve(), free / 4);
   return std::max(2 * reserve(), left_of(free, std::max(4 * reserve(), deletion_bytes_)) / 3 * 2);
 }
@@ -31,11 +44,6 @@ Limit Memory::own_limit(Use use) const {
 
 Limit Memory::exceeded(Use use, std::uint64_t bytes, Limit own) const {
   return bytes > limits_.*own ? own : bytes > share(use) ? &Limits::memory_bytes_max : nullptr;
-}
-
-bool Memory::is_outdated(Use use, std::uint64_t bytes) const {
-  const std::uint64_t error = left_of(bytes, charged(use)) + left_of(charged(use), bytes);
-  return error > 0 && error > std::min(budget(use) / 16, 2 * mebibyte);
 }
 
 std::uint64_t Memory::kept() const { return charged(Use::store) + charged(Use::gaps); }
@@ -83,6 +91,8 @@ Limits limits_for_memory(std::uint64_t memory_bytes, std::uint64_t quota_bytes) 
         &Limits::peer_bulk_bytes_max, &Limits::peer_urgent_bytes_max}) {
     limits.*queue = limits.*queue * std::min<std::uint64_t>(memory_bytes / mebibyte, 512) / 512;
   }
+  // A backup holds up to three values of the largest size, outside the pools.
+  limits.backups_max = std::clamp<std::uint64_t>(memory_bytes / (24 * mebibyte), 2, limits.backups_max);
   limits.tokens_max = std::min(limits.tokens_max, memory_bytes / 4'096);
   return limits;
 }

@@ -38,6 +38,30 @@ inline constexpr std::array<std::string_view, 14> use_names = {
 /// What is left of `bytes` without `taken`; at least 0.
 constexpr std::uint64_t left_of(std::uint64_t bytes, std::uint64_t taken) { return bytes - std::min(bytes, taken); }
 
+/// Replaces one part of a sum. If the part was miscounted, the sum does not wrap around.
+constexpr void replace_part(std::uint64_t& sum, std::uint64_t former, std::uint64_t bytes) {
+  sum = left_of(sum + bytes, former);
+}
+
+/// The memory for requests or for responses, and what is held of it (docs/internals/backpressure.md).
+struct PoolLevel {
+  std::uint64_t size = 0;
+  std::uint64_t held = 0;
+
+  std::uint64_t room() const { return left_of(size, held); }
+  /// New work may fill the pool up to here. The rest is for work that has begun, for events and for small calls.
+  std::uint64_t mark() const { return size - size / 4; }
+  std::uint64_t room_below_mark() const { return left_of(mark(), held); }
+  bool is_short() const { return held >= mark(); }
+  /// What one client may still take beside many others. It shrinks as the pool fills.
+  std::uint64_t portion() const { return room() / 128; }
+  /// What a stream or socket may hold ahead of its client. It ends at half of the pool, so that a crowd of slow clients
+  /// stays below the mark.
+  std::uint64_t window() const { return PoolLevel{size / 2, held}.portion(); }
+  /// Whether `bytes` is so far from `held` that it is worth an input.
+  bool is_outdated(std::uint64_t bytes) const;
+};
+
 class Memory {
  public:
   using Charges = std::array<std::uint64_t, use_names.size()>;
@@ -50,8 +74,7 @@ class Memory {
   }
   std::uint64_t charged(Use use) const { return charged_[static_cast<std::size_t>(use)]; }
   std::uint64_t total() const { return total_; }
-  /// Whether `bytes` is so far from the charge that it is worth an input.
-  bool is_outdated(Use use, std::uint64_t bytes) const;
+  PoolLevel level(Use use) const { return {budget(use), charged(use)}; }
 
   /// What a delete of all keys would add. It stays free.
   void reserve_for_deletion(std::uint64_t bytes) { deletion_bytes_ = bytes; }
@@ -66,8 +89,11 @@ class Memory {
   /// What each use may take, whatever the others hold.
   std::uint64_t reserve() const;
   /// A quarter of what the other uses leave; at least the reserve. The cache leaves everything, and gets the rest.
-  /// Connections get two thirds, after the room for work and for a delete of all keys.
+  /// After the room for a delete of all keys, connections get two thirds. Requests and responses get seven
+  /// eighths, but yield to the clients' connections, watchers and locks.
   std::uint64_t share(Use use) const;
+  /// Beyond this, the use threatens the limit.
+  std::uint64_t overflow_bytes(Use use) const { return std::max(left_for(use), reserve()) + loadable() - usable(); }
   /// The share, or the use's own limit if that is lower.
   std::uint64_t budget(Use use) const { return std::min(share(use), limits_.*own_limit(use)); }
   /// The limit that decides the budget.
@@ -92,6 +118,8 @@ class Memory {
   std::uint64_t excess_of_clients() const;
 
  private:
+  /// What the other uses leave, without the cache.
+  std::uint64_t left_for(Use use) const;
   Limit own_limit(Use use) const;
 
   const Limits& limits_;

@@ -8,15 +8,23 @@ std::uint64_t Scheduler::first_grant_bytes(std::uint64_t connection) const {
   return round_.empty() ? std::min(left, window_bytes()) : grant_bytes();
 }
 
+std::uint64_t Scheduler::redeem(Cursor& cursor) {
+  const bool was_promised = cursor.promised_bytes > 0;
+  promise(cursor, 0);
+  // Deferred answers must not take its room.
+  if (was_promised && has_deferred() && has_room() && !full_.contains(cursor.connection)) return grant_bytes();
+  return first_grant_bytes(cursor.connection);
+}
+
 std::uint64_t Scheduler::reply_bytes_max(std::uint64_t connection) const {
   if (has_credit(connection)) return grant_bytes();
   // Each reply takes only a part of what is left, so that events still find room.
-  return std::max(small_answer_bytes, full_.contains(connection) ? 0 : std::min(room() / 32, grant_bytes()));
+  return std::max(small_answer_bytes, full_.contains(connection) ? 0 : std::min(level().portion(), grant_bytes()));
 }
 
 bool Scheduler::has_credit_for_events(const Cursor& cursor) const {
   if (cursor.undrained_bytes >= grant_bytes() && cursor.undrained_bytes >= window_bytes()) return false;
-  return has_room_for_events() && !full_.contains(cursor.connection);
+  return has_room() && !full_.contains(cursor.connection);
 }
 
 void Scheduler::set_full(std::uint64_t connection, bool is_full) {
@@ -38,6 +46,16 @@ void Scheduler::ask(Cursor& cursor, Grant grant) {
   join_round(cursor.connection);
 }
 
+void Scheduler::withdraw(const Cursor& cursor) {
+  const std::uint64_t connection = cursor.connection;
+  if (queue_.erase({connection, cursor.ticket}) == 0 || !deferred_.contains(connection)) return;
+  const auto first = queue_.lower_bound({connection, 0});
+  if (first != queue_.end() && first->first.first == connection && first->second.is_first) return;
+  // The answer for which the connection was deferred has ended.
+  deferred_.remove(connection);
+  round_.push_back(connection);
+}
+
 void Scheduler::charge(std::uint64_t connection, std::uint64_t work_bytes) {
   // The largest value takes twelve grants. The bound keeps the search in next() short if grants are tiny.
   constexpr std::uint64_t grants_max = 16;
@@ -49,6 +67,10 @@ void Scheduler::charge(std::uint64_t connection, std::uint64_t work_bytes) {
 std::optional<Grant> Scheduler::next() {
   // New answers may have used up the step. The queue moves all the same.
   while (has_more() && (!has_granted_ || work_bytes_ + grant_bytes() <= limits_.range_bytes_a_step)) {
+    if (has_deferred() && !level().is_short()) {
+      round_.push_front(deferred_.take());
+      deferrals_.has_admitted = true;
+    }
     const std::uint64_t connection = round_.front();
     const auto first = queue_.lower_bound({connection, 0});
     if (first == queue_.end() || first->first.first != connection || full_.contains(connection)) {
@@ -56,6 +78,9 @@ std::optional<Grant> Scheduler::next() {
     } else if (std::uint64_t& spent = spent_[connection]; spent >= grant_bytes()) {
       spent -= grant_bytes();
       round_.push_back(connection);
+    } else if (first->second.is_first && level().is_short()) {
+      deferred_.add(connection);
+      deferrals_.added.push_back(connection);
     } else {
       has_granted_ = true;
       // A grant costs something, even if its cursor must wait for the disk.
@@ -67,6 +92,15 @@ std::optional<Grant> Scheduler::next() {
   made_bytes_ = work_bytes_ = 0;
   has_granted_ = false;
   return std::nullopt;
+}
+
+std::vector<RequestId> Scheduler::end_deferrals() {
+  std::vector<RequestId> waiting;
+  for (const auto& [place, grant] : queue_) {
+    if (grant.is_first && deferred_.contains(place.first)) waiting.push_back(grant.id);
+  }
+  while (has_deferred()) round_.push_back(deferred_.take());
+  return waiting;
 }
 
 }  // namespace metastore

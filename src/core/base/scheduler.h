@@ -1,7 +1,8 @@
 // Decides which long answer goes on, and when. Lists, large revisions, blocked watchers, backups and hashes are
 // cursors: each produces only when it is granted. Connections take turns by deficit round-robin, and so do the cursors
-// of one connection. A grant needs credit: of the stream, of its connection, and of the memory for all answers. Source:
-// Shreedhar and Varghese, "Efficient fair queuing using deficit round-robin".
+// of one connection. A grant needs credit: of the stream, of its connection, and of the memory for all answers. While
+// that memory is short, a connection whose next answer has not begun is deferred (docs/internals/backpressure.md).
+// Source: Shreedhar and Varghese, "Efficient fair queuing using deficit round-robin".
 #ifndef METASTORE_CORE_BASE_SCHEDULER_H_
 #define METASTORE_CORE_BASE_SCHEDULER_H_
 
@@ -11,9 +12,11 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <vector>
 
 #include "core/base/memory.h"
 #include "core/base/tagged.h"
+#include "core/base/wait_queue.h"
 
 namespace metastore {
 
@@ -30,16 +33,18 @@ struct Cursor {
   std::uint64_t connection = 0;
   std::uint64_t undrained_bytes = 0;  ///< Sent, and not yet taken by the connection.
   std::uint64_t ticket = 0;           ///< Of its last place in the queue.
+  std::uint64_t promised_bytes = 0;   ///< See Scheduler::promise().
 
   void on_drained(std::uint64_t bytes) { undrained_bytes = left_of(undrained_bytes, bytes); }
-  METASTORE_FIELDS(connection, undrained_bytes, ticket);
+  METASTORE_FIELDS(connection, undrained_bytes, ticket, promised_bytes);
 };
 
 struct Grant {
   enum class Of : std::uint8_t { answer, watch, backup, hash };
   Of of = Of::answer;
   RequestId id;
-  METASTORE_FIELDS(of, id);
+  bool is_first = false;  ///< Its answer has not begun, and may have more than one piece.
+  METASTORE_FIELDS(of, id, is_first);
 };
 
 class Scheduler {
@@ -52,24 +57,28 @@ class Scheduler {
   std::uint64_t first_grant_bytes(std::uint64_t connection) const;
   /// The largest reply that may be made without a cursor.
   std::uint64_t reply_bytes_max(std::uint64_t connection) const;
-  /// What the stream may have under way. It shrinks as memory fills, so that many stalled clients hold little.
-  std::uint64_t window_bytes() const { return std::clamp(room() / 32, grant_bytes(), limits_.stream_credit_bytes); }
-  bool has_credit(std::uint64_t connection) const { return has_room() && !full_.contains(connection); }
-  bool has_credit(const Cursor& cursor) const {
-    return cursor.undrained_bytes < window_bytes() && has_credit(cursor.connection);
+  /// What the stream may have under way.
+  std::uint64_t window_bytes() const {
+    return std::clamp(level().window(), grant_bytes(), limits_.stream_credit_bytes);
   }
-  /// Events may use the last eighth of the memory for answers, so that stalled lists stop no watcher.
-  bool has_room_for_events() const { return room() > 0; }
+  /// For an answer that has not begun.
+  bool has_credit(std::uint64_t connection) const { return !level().is_short() && may_take_turns(connection); }
+  /// For an answer that has begun.
+  bool has_credit(const Cursor& cursor) const {
+    return cursor.undrained_bytes < window_bytes() && has_room() && may_take_turns(cursor.connection);
+  }
   bool has_credit_for_events(const Cursor& cursor) const;
+  bool has_room() const { return level().room() > 0; }
 
-  bool is_short_of_memory() const { return !has_room() || !full_.empty(); }
+  bool is_short_of_memory() const { return level().is_short() || !full_.empty(); }
+  bool has_deferred() const { return !deferred_.empty(); }
 
   void set_full(std::uint64_t connection, bool is_full);
   const absl::btree_set<std::uint64_t>& full() const { return full_; }
 
   /// Queues the cursor for one grant, unless its window is used up. Then it must ask again when it has drained.
   void ask(Cursor& cursor, Grant grant);
-  void withdraw(const Cursor& cursor) { queue_.erase({cursor.connection, cursor.ticket}); }
+  void withdraw(const Cursor& cursor);
   const auto& queue() const { return queue_; }
   bool is_queued(const Cursor& cursor) const { return queue_.contains({cursor.connection, cursor.ticket}); }
   /// `shared_bytes` of the `bytes` were counted for another stream.
@@ -77,18 +86,38 @@ class Scheduler {
     cursor.undrained_bytes += bytes;
     made_bytes_ += bytes - shared_bytes;
   }
+  /// An answer that has not begun waits for values of this size from the disk. They count at once. Otherwise all
+  /// deferred answers would fetch their values for the room of one.
+  void promise(Cursor& cursor, std::uint64_t bytes) {
+    replace_part(promised_bytes_, std::exchange(cursor.promised_bytes, bytes), bytes);
+  }
+  std::uint64_t promised_bytes() const { return promised_bytes_; }
+  /// Its values have come. Returns what it may produce now.
+  std::uint64_t redeem(Cursor& cursor);
   /// Counts work, in bytes of answers, against this step and the connection's share.
   void charge(std::uint64_t connection, std::uint64_t work_bytes);
 
   /// The next grant of this step. None ends the step.
   std::optional<Grant> next();
-  bool has_more() const { return !round_.empty() && has_room(); }
+  bool has_more() const { return (!round_.empty() && has_room()) || (has_deferred() && !level().is_short()); }
+
+  /// What has happened to the deferred connections.
+  struct Deferrals {
+    std::vector<std::uint64_t> added;
+    bool has_admitted = false;  ///< One of them has got its turn.
+  };
+  /// Called after each step.
+  Deferrals take_deferrals() { return std::exchange(deferrals_, {}); }
+  /// The deferred connections take turns again. Returns their answers that have not begun.
+  std::vector<RequestId> end_deferrals();
 
  private:
-  std::uint64_t room() const {
-    return left_of(memory_.budget(Use::answers), memory_.charged(Use::answers) + made_bytes_);
+  PoolLevel level() const {
+    return {memory_.budget(Use::answers), memory_.charged(Use::answers) + made_bytes_ + promised_bytes_};
   }
-  bool has_room() const { return room() > memory_.budget(Use::answers) / 8; }
+  bool may_take_turns(std::uint64_t connection) const {
+    return !full_.contains(connection) && !deferred_.contains(connection);
+  }
   void join_round(std::uint64_t connection);
 
   const Limits& limits_;
@@ -96,14 +125,19 @@ class Scheduler {
   absl::btree_map<std::pair<std::uint64_t, std::uint64_t>, Grant> queue_;  ///< By connection and ticket.
   std::uint64_t last_ticket_ = 0;
   std::deque<std::uint64_t> round_;
-  absl::btree_map<std::uint64_t, std::uint64_t>
-      spent_;  ///< By each connection of the round, since its last turn began.
+  WaitQueue deferred_;
+  /// By each connection that is in the round or deferred, since its last turn began.
+  absl::btree_map<std::uint64_t, std::uint64_t> spent_;
   absl::btree_set<std::uint64_t> full_;
+  std::uint64_t promised_bytes_ = 0;
   // Of this step. The host reports what was made before the next one.
   std::uint64_t made_bytes_ = 0;
   std::uint64_t work_bytes_ = 0;
   bool has_granted_ = false;
-  METASTORE_FIELDS(queue_, last_ticket_, round_, spent_, full_, made_bytes_, work_bytes_, has_granted_);
+  Deferrals deferrals_;
+  // Empty whenever a replica can be saved: deferrals_.
+  METASTORE_FIELDS(queue_, last_ticket_, round_, spent_, full_, made_bytes_, work_bytes_, has_granted_, deferred_,
+                   promised_bytes_);
 };
 
 }  // namespace metastore

@@ -51,8 +51,9 @@ TEST_CASE("a full connection gets no grant until it has room, and nothing is gra
   CHECK(all.produced[1] == 0);
   CHECK(all.produced[2] > 0);
   all.scheduler.set_full(1, false);
-  all.memory.charge(Use::answers, all.memory.budget(Use::answers) - 1);
+  all.memory.charge(Use::answers, all.memory.budget(Use::answers));
   CHECK(!all.scheduler.has_more());
+  all.memory.charge(Use::answers, all.memory.budget(Use::answers) - 1);
   CHECK(all.scheduler.has_credit_for_events({1}));
   CHECK(all.scheduler.reply_bytes_max(1) == small_answer_bytes);
   all.memory.charge(Use::answers, 0);
@@ -67,6 +68,35 @@ TEST_CASE("when lists have taken their memory, a connection that is not full sti
   REQUIRE(!all.scheduler.has_credit(2));
   CHECK(all.scheduler.reply_bytes_max(1) == small_answer_bytes);
   CHECK(all.scheduler.reply_bytes_max(2) > 30'000);
+}
+
+TEST_CASE("while memory is short, answers that have begun go on, and new ones begin from both ends of their queue") {
+  Producers all;
+  all.memory.charge(Use::answers, all.memory.level(Use::answers).mark());
+  std::vector<Cursor> cursors = {{1}, {2}, {3}, {4}, {5}};
+  for (Cursor& cursor : cursors)
+    all.scheduler.ask(cursor, {.id = RequestId(cursor.connection), .is_first = cursor.connection != 3});
+  const auto granted = [&] {
+    std::vector<std::uint64_t> ids;
+    while (const auto grant = all.scheduler.next()) ids.push_back(grant->id.value());
+    return ids;
+  };
+  CHECK(granted() == std::vector<std::uint64_t>{3});
+  CHECK(!all.scheduler.has_more());
+  all.memory.charge(Use::answers, 0);
+  CHECK(granted() == std::vector<std::uint64_t>{5, 1, 4, 2});
+}
+
+TEST_CASE("a connection takes turns again when the answer for which it was deferred ends") {
+  Producers all;
+  all.memory.charge(Use::answers, all.memory.level(Use::answers).mark());
+  Cursor waiting{1};
+  Cursor begun{1};
+  all.scheduler.ask(waiting, {.is_first = true});
+  all.scheduler.ask(begun, {});
+  CHECK(!all.scheduler.next());
+  all.scheduler.withdraw(waiting);
+  CHECK(all.scheduler.next());
 }
 
 TEST_CASE("all uses fit into the limit at once, and the cache yields first") {

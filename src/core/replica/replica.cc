@@ -160,6 +160,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   Calls::send(std::move(responses), effects);
   calls_.large_answers.expire(now, effects);
   grant(effects);
+  calls_.after_grants(now, store().values().lent_bytes() > 0, effects);
   parts_.leader_calls.reply_to_peers(effects);
   if (parts_.comparison.may_serve() && !parts_.initial_root.is_pending()) parts_.publication.serve_if_ready(effects);
   parts_.health.run(now, effects);
@@ -235,7 +236,7 @@ Instant Replica::wake_at(Instant now) const {
                 space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers,
                 prefetcher, values, pace, replacements, quotas, health, initial_root),
        state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(), calls_.watches.wake_at(),
-       calls_.large_answers.wake_at()});
+       calls_.large_answers.wake_at(), calls_.refuses_deferred_at});
 }
 
 void Replica::on_fetched(const Fetched& event, Effects& effects) {

@@ -159,7 +159,7 @@ TEST_CASE("while answers back up, a watcher gets no events, and none are lost") 
   Driver driver;
   driver.lead();
   driver.turn({StreamOpened{watching, kv::Method::watch}, StreamRequest{watching, watch("k", "")}});
-  driver.turn({MemoryCharged{Use::answers, 1 << 30}, driver.request(1, kv::Method::put, put("k", "1"))});
+  driver.turn({MemoryCharged{Use::answers, no_bound}, driver.request(1, kv::Method::put, put("k", "1"))});
   driver.settle();
   CHECK(events(driver.received<WatchResponse>(watching)).empty());
   driver.turn({MemoryCharged{Use::answers, 0}, driver.request(2, kv::Method::put, put("k", "2"))});

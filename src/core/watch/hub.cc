@@ -56,9 +56,13 @@ void Hub::drained(RequestId id, std::uint64_t bytes) {
   Stream* const stream = watchers_.stream(id);
   if (stream == nullptr) return;
   stream->cursor.on_drained(bytes);
-  watchers_.resume(*stream);
+  resume(*stream);
+}
+
+void Hub::resume(Stream& stream) {
+  watchers_.resume(stream);
   // A client that does not read must not take the room of other fetches.
-  if (stream->has_outbox && !scheduler_.has_credit(stream->cursor)) outboxes_.release_values(id);
+  if (stream.has_outbox && !scheduler_.has_credit(stream.cursor)) outboxes_.release_values(stream.id);
 }
 
 void Hub::produce(RequestId id, const mvcc::Store& store, std::vector<Response>& out) {
@@ -71,7 +75,7 @@ void Hub::produce(RequestId id, const mvcc::Store& store, std::vector<Response>&
     stream.has_outbox = outboxes_.contains(id);
     out.push_back(*std::move(part));
   }
-  watchers_.resume(stream);
+  resume(stream);
 }
 
 void Hub::request(RequestId id, const Request& request, const mvcc::Store& store, const kv::Header& header, Instant now,
@@ -378,7 +382,7 @@ void Hub::send_batch(Stream& stream, Watcher& watcher, const kv::Header& header,
 std::optional<Revision> Hub::begin_of(mvcc::Holder pass) const {
   const auto& lagging = watchers_.lagging();
   if (lagging.empty() || is_behind() || surveys_.lagging_count() > 0 || holds_.is_waiting(pass)) return std::nullopt;
-  if (!scheduler_.has_room_for_events()) return std::nullopt;
+  if (!scheduler_.has_room()) return std::nullopt;
   const Revision oldest = lagging.begin()->second->next;
   const Revision newest = lagging.rbegin()->second->next;
   if (pass == oldest_pass) return oldest;

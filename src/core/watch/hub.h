@@ -146,6 +146,7 @@ class Hub {
 
   void create(Stream& stream, const CreateRequest& request, const mvcc::Store& store, const kv::Header& header,
               Instant now, std::vector<Response>& out);
+  void resume(Stream& stream);
   void free_orphans();
   /// False if there is none.
   bool free_orphan();

@@ -30,6 +30,7 @@ class TlsConnection final : public port::Connection, private port::ConnectionUse
   void pause_reading(bool paused) override;
   void shut_down() override;
   std::uint64_t unsent_bytes() const override { return raw_->unsent_bytes(); }
+  std::uint64_t unwritten_bytes() const override { return raw_->unwritten_bytes(); }
   std::uint64_t unread_bytes() const override { return raw_->unread_bytes(); }
   void discard_on_close() override { raw_->discard_on_close(); }
   std::string_view remote_address() const override { return raw_->remote_address(); }

@@ -41,7 +41,6 @@ class AbsentMember final : public port::Inbox, public port::MemberFacts, private
   Instant awaits_leader_until(Instant) const override { return loop_.now(); }
   const Memory& memory() const override { return memory_; }
   bool is_learner() const override { return false; }
-  bool is_engine_behind() const override { return false; }
   std::vector<std::string> alarms() const override { return {}; }
   port::Versions versions() const override { return {.server = std::string(etcd_version)}; }
   std::string cluster_id() const override { return ""; }

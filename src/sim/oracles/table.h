@@ -110,8 +110,7 @@ namespace metastore::sim {
   X(fair_share, "memory/fair-share", "fairness", \
     "While a connection waits for a grant, no other connection gets more than 20.") \
   X(evicts_stalled_clients, "memory/evicts-stalled-clients", "evictions", \
-    "When others need their memory, stalled clients are evicted in time, the largest first, until they hold a " \
-    "quarter of it.") \
+    "Stalled clients are evicted only when memory is short, and then in time, until they hold at most a quarter.") \
   X(backup_restores, "archive/backup-restores", "backup", \
     "A complete backup has all that its member had applied, and a cluster restored from it has exactly that state.") \
   X(exact_export, "archive/exact-export", "archive", \

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/log_line.h"
+#include "core/base/memory.h"
 #include "core/host/port/credentials.h"
 #include "core/host/port/files.h"
 #include "core/replica/boundary/effects.h"
@@ -41,6 +42,14 @@ class LogReadExecutor {
   virtual void read(const raft::LogRead& read) = 0;
 };
 
+/// What the replica can take after a turn. The references are valid during the call only.
+struct Capacity {
+  const Memory& memory;
+  bool is_engine_behind = false;             ///< Large writes should wait, before they must be refused.
+  bool has_deferred = false;                 ///< A response waits for room in its pool.
+  std::span<const RequestId> executed = {};  ///< See Effects::executed.
+};
+
 class ClientExecutor {
  public:
   virtual ~ClientExecutor() = default;
@@ -50,6 +59,8 @@ class ClientExecutor {
   virtual void send_away(bool) {}
   /// See Effects::stale_watches.
   virtual void set_stale(bool) {}
+  /// Called after each turn, before its replies.
+  virtual void on_turn(const Capacity&) {}
   virtual void reply(std::vector<Reply> replies) = 0;
   /// Sends `chunks` in their order, then `ends`.
   virtual void stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) = 0;

@@ -49,11 +49,6 @@ class MemberFacts {
   virtual bool sends_clients_away() const { return false; }
   /// For a rolling update: whether this member has just started, and lacks the connections to a voter that may be up.
   virtual bool awaits_peers() const { return false; }
-  /// Whether so many changes wait for the engine, or behind a large entry, that large writes should wait too, before
-  /// they must be refused.
-  virtual bool is_engine_behind() const = 0;
-  /// Whether the call was executed, and only its response is still to come.
-  virtual bool is_executed(RequestId) const { return false; }
   /// The names of the alarms raised on any member: "NOSPACE", "CORRUPT".
   virtual std::vector<std::string> alarms() const = 0;
   virtual Versions versions() const = 0;

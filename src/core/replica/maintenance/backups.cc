@@ -24,7 +24,8 @@ void Backups::begin(Instant now, const StreamRequest& request, Effects& effects)
   if (const auto denial = state_.denial(now, calls_.streams.caller(request.id), decoded.value().body())) {
     return calls_.end_stream(request.id, *denial, effects);
   }
-  if (backups_.size() >= state_.config.limits.backups_max) {
+  const auto open = std::ranges::count_if(backups_, [this](const auto& call) { return is_open(call.first); });
+  if (std::cmp_greater_equal(open, state_.config.limits.backups_max)) {
     return calls_.refuse_at(&Limits::backups_max, request.id, effects);
   }
   backups_.emplace(request.id, Backup{.cursor = {calls_.streams.caller(request.id).connection}});

@@ -8,6 +8,8 @@ namespace metastore {
 
 Calls::Calls(const Config& config, mvcc::Holds& holds, const Memory& memory)
     : limits(config.limits),
+      memory_timeout(config.request_timeout() +
+                     Duration::milliseconds(static_cast<std::int64_t>(config.limits.client_stall_ms))),
       scheduler(config.limits, memory),
       waiting(config.request_timeout()),
       reads(config.id_base()),
@@ -68,7 +70,23 @@ void Calls::expire_canceled(Instant now, Effects& effects) {
 
 void Calls::set_full(std::uint64_t connection, bool is_full, bool has_lent) {
   scheduler.set_full(connection, is_full);
-  if (!is_full || !has_lent) return;
+  if (is_full && has_lent) release_values(connection);
+}
+
+void Calls::after_grants(Instant now, bool has_lent, Effects& effects) {
+  const Scheduler::Deferrals deferrals = scheduler.take_deferrals();
+  for (const std::uint64_t connection : deferrals.added) {
+    if (has_lent) release_values(connection);
+  }
+  if (deferrals.has_admitted || !scheduler.has_deferred()) refuses_deferred_at = Instant::never();
+  if (now >= refuses_deferred_at) {
+    refuses_deferred_at = Instant::never();
+    for (const RequestId id : scheduler.end_deferrals()) large_answers.refuse_for_memory(id, effects);
+  }
+  if (scheduler.has_deferred()) refuses_deferred_at = std::min(refuses_deferred_at, now + memory_timeout);
+}
+
+void Calls::release_values(std::uint64_t connection) {
   const auto end = scheduler.queue().lower_bound({connection + 1, 0});
   for (auto queued = scheduler.queue().lower_bound({connection, 0}); queued != end; ++queued) {
     watches.drained(queued->second.id, 0);

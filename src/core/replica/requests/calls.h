@@ -49,6 +49,10 @@ struct Calls {
   void expire_canceled(Instant now, Effects& effects);
   /// `has_lent`: cursors may hold fetched values. Those of a full connection then leave that room to others.
   void set_full(std::uint64_t connection, bool is_full, bool has_lent);
+  /// Called after a step's grants. Deferred connections leave that room too. If none of them has had a turn for
+  /// `memory_timeout`, ending other clients cannot make room, and their reads are refused.
+  void after_grants(Instant now, bool has_lent, Effects& effects);
+  void release_values(std::uint64_t connection);
   /// The approximate memory of the calls themselves, without watchers and sorted keys.
   std::uint64_t held_bytes() const {
     return (waiting.size() + large_answers.size()) * 512 + admissions.stream_bytes() + watches.outboxes_bytes();
@@ -56,6 +60,8 @@ struct Calls {
   static void send(std::vector<watch::Response> responses, Effects& effects);
 
   const Limits& limits;
+  const Duration memory_timeout;
+  Instant refuses_deferred_at = Instant::never();
   Scheduler scheduler;
   Waiting waiting;
   Admissions admissions;
@@ -65,7 +71,8 @@ struct Calls {
   KeepAlives keep_alives;
   LargeAnswers large_answers;
   absl::btree_set<RequestId> canceled;
-  METASTORE_FIELDS(scheduler, waiting, admissions, reads, streams, watches, keep_alives, large_answers, canceled);
+  METASTORE_FIELDS(scheduler, waiting, admissions, reads, streams, watches, keep_alives, large_answers, canceled,
+                   refuses_deferred_at);
 };
 
 }  // namespace metastore

@@ -34,8 +34,8 @@ void LargeAnswers::begin(const mvcc::Store& store, const Asker& asker, kv::Answe
   const auto [found, is_new] = answers_.try_emplace(asker.id, Sending{asker, std::move(answer), {asker.connection}});
   ASSERT(is_new);
   found->second.is_small = is_small;
-  if (is_small) return hold(found->second, shown);
-  advance(found, store, granted_bytes, effects);
+  is_small ? hold(found->second, shown) : advance(found, store, granted_bytes, effects);
+  if (contains(asker.id)) effects.executed.push_back(asker.id);
 }
 
 void LargeAnswers::on_fetched(const mvcc::Store& store, RequestId id, Effects& effects) {
@@ -47,8 +47,7 @@ void LargeAnswers::on_fetched(const mvcc::Store& store, RequestId id, Effects& e
     holds_.release(sending.holder());
     sending.is_small = false;
   }
-  sending.has_begun ? make_ready(found)
-                    : advance(found, store, scheduler_.first_grant_bytes(sending.cursor.connection), effects);
+  sending.has_begun ? make_ready(found) : advance(found, store, scheduler_.redeem(sending.cursor), effects);
 }
 
 bool LargeAnswers::is_timed(const Sending& sending) {
@@ -56,8 +55,7 @@ bool LargeAnswers::is_timed(const Sending& sending) {
          sending.answer.message_bytes() <= timed_answer_bytes;
 }
 
-bool LargeAnswers::has_values(const Sending& sending, const mvcc::Store& store, std::uint64_t keys,
-                              std::uint64_t bytes) {
+bool LargeAnswers::has_values(Sending& sending, const mvcc::Store& store, std::uint64_t keys, std::uint64_t bytes) {
   // A message that has begun cannot time out, so all its values are fetched before it begins.
   if (is_timed(sending)) bytes = timed_answer_bytes;
   if (!store.values().has_missing() || !mvcc::is_any_missing(sending.answer.ahead(store, keys, bytes))) return true;
@@ -65,7 +63,11 @@ bool LargeAnswers::has_values(const Sending& sending, const mvcc::Store& store, 
   const std::uint64_t window =
       std::min(credit, limits_.fetch_bytes) / scheduler_.grant_bytes() * scheduler_.grant_bytes();
   holds_.release(sending.holder());
-  hold(sending, sending.answer.ahead(store, std::max(keys, limits_.range_keys_a_step), std::max(bytes, window)));
+  const auto records = sending.answer.ahead(store, std::max(keys, limits_.range_keys_a_step), std::max(bytes, window));
+  hold(sending, records);
+  std::uint64_t held_bytes = 0;
+  for (const mvcc::Record record : records) held_bytes += record.size();
+  if (!sending.has_begun) scheduler_.promise(sending.cursor, held_bytes);
   return false;
 }
 
@@ -125,7 +127,7 @@ void LargeAnswers::refuse_at(Limit limit, Found found, Effects& effects) {
 }
 
 void LargeAnswers::count_held(Sending& sending, std::uint64_t bytes) {
-  held_bytes_ += bytes - std::exchange(sending.held_bytes, bytes);
+  replace_part(held_bytes_, std::exchange(sending.held_bytes, bytes), bytes);
 }
 
 void LargeAnswers::send(Found found, kv::Answer::Part part, Effects& effects) {
@@ -162,6 +164,7 @@ void LargeAnswers::forget(Found found) {
   deadlines_.erase({found->second.asker.deadline, found->first});
   deadlines_.erase({found->second.asker.timeout_at, found->first});
   scheduler_.withdraw(found->second.cursor);
+  scheduler_.promise(found->second.cursor, 0);
   of_proposals_ -= found->second.asker.was_proposed;
   count_held(found->second, 0);
   answers_.erase(found);
@@ -178,6 +181,12 @@ bool LargeAnswers::cancel(RequestId id, Effects& effects) {
   return true;
 }
 
+void LargeAnswers::refuse_for_memory(RequestId id, Effects& effects) {
+  // A list can be asked for again, and the answer to a proposal cannot.
+  const auto found = answers_.find(id);
+  if (!found->second.asker.was_proposed) refuse_at(memory_.limit(Use::answers), found, effects);
+}
+
 void LargeAnswers::end_all(ErrorCode error, Effects& effects) {
   while (!answers_.empty()) end(answers_.begin(), error, effects);
 }
@@ -185,10 +194,14 @@ void LargeAnswers::end_all(ErrorCode error, Effects& effects) {
 void LargeAnswers::make_ready(Found found) {
   Sending& sending = found->second;
   if (holds_.is_waiting(sending.holder())) return;
+  // An answer of one piece is a small call, which may use the rest of a short pool.
+  const kv::Answer& answer = sending.answer;
+  const bool is_first =
+      !sending.has_begun && (!answer.is_measured() || answer.message_bytes() > scheduler_.grant_bytes());
   // A client that does not read must not take the room of other fetches. A sort still needs its values.
-  if (!scheduler_.has_credit(sending.cursor))
+  if (!(is_first ? scheduler_.has_credit(sending.cursor.connection) : scheduler_.has_credit(sending.cursor)))
     sending.answer.is_measured() ? holds_.release(sending.holder()) : holds_.leave_room(sending.holder());
-  scheduler_.ask(sending.cursor, {Grant::Of::answer, found->first});
+  scheduler_.ask(sending.cursor, {Grant::Of::answer, found->first, is_first});
 }
 
 void LargeAnswers::drained(RequestId id, std::uint64_t bytes) {
@@ -209,13 +222,17 @@ void LargeAnswers::end_before(Revision revision, Effects& effects) {
 
 void LargeAnswers::check_invariants() const {
   std::uint64_t held = 0;
+  std::uint64_t promised = 0;
   for (const auto& [id, sending] : answers_) {
+    promised += sending.cursor.promised_bytes;
+    ASSERT((sending.cursor.promised_bytes == 0 || holds_.is_waiting(sending.holder())));
     held += sending.held_bytes;
     ASSERT(pins_.contains({sending.answer.pinned(), id}));
     ASSERT((scheduler_.is_queued(sending.cursor) || sending.cursor.undrained_bytes > 0 ||
             holds_.is_waiting(sending.holder())));
   }
   ASSERT(held == held_bytes_);
+  ASSERT(promised == scheduler_.promised_bytes());
   ASSERT(pins_.size() == answers_.size());
 }
 

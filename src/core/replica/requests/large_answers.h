@@ -44,6 +44,8 @@ class LargeAnswers {
   void close(RequestId id);
   /// Ends the answer with deadline_exceeded. False if there is none with this id.
   bool cancel(RequestId id, Effects& effects);
+  /// Ends an answer that has waited too long for its first grant, unless its request was a write.
+  void refuse_for_memory(RequestId id, Effects& effects);
   /// Ends all answers, because the store that they read is about to be replaced.
   void end_all(ErrorCode error, Effects& effects);
 
@@ -80,7 +82,7 @@ class LargeAnswers {
 
   void advance(Found found, const mvcc::Store& store, std::uint64_t granted_bytes, Effects& effects);
   /// Whether the values of the next part are in memory. If not, it holds all that its credit lets it send.
-  bool has_values(const Sending& sending, const mvcc::Store& store, std::uint64_t keys, std::uint64_t bytes);
+  bool has_values(Sending& sending, const mvcc::Store& store, std::uint64_t keys, std::uint64_t bytes);
   /// Whether it times out while it waits for values.   Requires: it is measured.
   static bool is_timed(const Sending& sending);
   void hold(const Sending& sending, std::span<const mvcc::Record> records);

@@ -142,7 +142,7 @@ TEST_CASE("a canceled list is given up, whether it has begun or not") {
 
 TEST_CASE("while answers back up, a large list waits without waking the member, and a small one is served") {
   Listed driver;
-  driver.turn({MemoryCharged{Use::answers, 1 << 30}, driver.request(1'000, kv::Method::range, all())});
+  driver.turn({MemoryCharged{Use::answers, no_bound}, driver.request(1'000, kv::Method::range, all())});
   driver.settle();
   driver.turn({driver.request(1'001, kv::Method::range, all(3))});
   CHECK(driver.answer<etcdserverpb::RangeResponse>(1'001)->kvs_size() == 3);
@@ -159,7 +159,7 @@ TEST_CASE("a put is applied while answers back up, but a large previous value wa
   swap.set_key("a");
   swap.set_value(std::string(30'000, 'y'));
   swap.set_prev_kv(true);
-  driver.turn({MemoryCharged{Use::answers, UINT32_MAX}, driver.request(1'001, kv::Method::put, encoded(swap)),
+  driver.turn({MemoryCharged{Use::answers, no_bound}, driver.request(1'001, kv::Method::put, encoded(swap)),
                driver.request(1'002, kv::Method::put, encoded(swap))});
   driver.settle();
   CHECK(!driver.has_answered(1'001));
@@ -231,6 +231,25 @@ TEST_CASE("stalled lists hold no more than their credit, and do not block a smal
   CHECK(driver.sent(1'000) > before);
 }
 
+TEST_CASE("a list is refused if no room is made for it, and one that has begun goes on") {
+  Listed driver;
+  driver.turn({driver.request(1'000, kv::Method::range, all())});
+  driver.settle();
+  const std::uint64_t before = driver.sent(1'000);
+  driver.turn({MemoryCharged{Use::answers, driver.replica.memory().level(Use::answers).mark() + 100'000'000},
+               StreamDrained{RequestId(1'000), before}});
+  driver.settle();
+  CHECK(driver.sent(1'000) > before);
+  driver.turn({driver.request(1'001, kv::Method::range, all())});
+  driver.settle();
+  for (const bool is_overdue : {false, true}) {
+    driver.now = driver.now + Duration::seconds(6);
+    driver.turn({Woken{}});
+    CHECK(driver.has_answered(1'001) == is_overdue);
+  }
+  CHECK(driver.error(1'001) == ErrorCode::too_many_requests);
+}
+
 TEST_CASE("a list whose client has closed the call is dropped") {
   Listed driver;
   driver.turn({driver.request(1'000, kv::Method::range, all())});
@@ -266,7 +285,7 @@ TEST_CASE("a waiting get of a current value that pins too much is not told of a 
   Listed driver(config);
   driver.turn({driver.request(2'000, kv::Method::put, put("large", std::string(10'000, 'v')))});
   driver.settle();
-  driver.turn({MemoryCharged{Use::answers, 1 << 30}});
+  driver.turn({MemoryCharged{Use::answers, no_bound}});
   // Only a get behind others waits among the large answers.
   driver.turn({driver.request(999, kv::Method::range, testing::range("large")),
                driver.request(1'000, kv::Method::range, testing::range("large"))});

@@ -4,7 +4,7 @@ namespace metastore::sim {
 
 bool is_about_load(std::string_view error) {
   return error == "etcdserver: too many requests" || error.starts_with("metastore: too many open calls") ||
-         error == refused_by_connection;
+         error.starts_with("metastore: the request arrives too slowly") || error == refused_by_connection;
 }
 
 std::optional<Violation> check_refusal(const History& history, const Operation& operation, const GatewayTerms& terms) {

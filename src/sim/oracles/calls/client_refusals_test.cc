@@ -25,6 +25,7 @@ TEST_CASE("a refusal for load needs a cause at its member, during the call") {
   history.begin(2, 1, Put{"b", "1"}, at(20)).request_bytes = 1'000;
   CHECK(is_legal(1, 21, too_many));
   CHECK_FALSE(is_legal(1, 30, too_many));
+  CHECK_FALSE(is_legal(1, 30, "metastore: the request arrives too slowly, and memory is short"));
   history.set(History::Spell::stopping, 1, true, at(40));
   CHECK(is_legal(1, 40, refused_by_connection));
 }

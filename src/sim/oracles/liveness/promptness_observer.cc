@@ -164,11 +164,9 @@ void PromptnessObserver::see_reads() {
 void PromptnessObserver::see_waits_for_clients(const ReplicaStatus& status) {
   const Replica& replica = subject_.replica();
   const Scheduler& scheduler = replica.calls().scheduler;
-  const Memory& memory = replica.memory();
   if (run_.is_short) run_.short_at = subject_.world.now();
   // Without sockets, the plan itself charges the memory.
-  run_.is_short = (subject_.has_small_budget() || !subject_.plan.uses_sockets) &&
-                  (!scheduler.full().empty() || memory.charged(Use::answers) > memory.budget(Use::answers) / 4 * 3);
+  run_.is_short = (subject_.has_small_budget() || !subject_.plan.uses_sockets) && scheduler.is_short_of_memory();
   if (run_.is_short) {
     for (const auto& [place, grant] : scheduler.queue()) {
       if (!scheduler.has_credit(place.first)) stop_timing(grant.id);
@@ -219,8 +217,7 @@ Instant PromptnessObserver::busy_at() const {
 Instant PromptnessObserver::stream_excused_at() const {
   // The gateway reads no large request while the engine is behind, or while other requests fill its budget.
   const api::MemoryBudget& budget = subject_.member->gateway().budget();
-  const bool is_crowded =
-      subject_.has_small_budget() && (budget.room(api::Pool::reserved) == 0 || budget.waiting(api::Pool::reserved) > 0);
+  const bool is_crowded = subject_.has_small_budget() && budget.has_waiting(api::Pool::requests);
   if (run_.is_short || (subject_.plan.uses_sockets && (is_crowded || subject_.replica().is_engine_behind())))
     return subject_.world.now();
   return std::max(busy_at(), run_.short_at);

@@ -6,7 +6,6 @@
 namespace metastore::sim {
 namespace {
 
-constexpr api::Pool contested_pools[] = {api::Pool::requests, api::Pool::reserved, api::Pool::answers};
 /// A member looks for stalled clients ten times a second, and its loop may lag.
 constexpr Duration eviction_look = Duration::milliseconds(110);
 /// What the other calls of Stall::some_streams hold at most.
@@ -38,48 +37,55 @@ std::uint64_t EvictionOracle::stalled_bytes(const Holder& holder, api::Pool pool
   return holder.bytes[api::Pool::answers] > 0 ? holder.bytes[pool] : 0;
 }
 
-std::string EvictionOracle::objection(const Holder& victim, api::Pool pool) const {
-  const std::uint64_t bytes = victim.bytes[pool];
-  // The largest go first, so only these were left when its turn came.
-  std::uint64_t left_bytes = 0;
+bool EvictionOracle::has_lost_streams(const Holder& holder) {
+  // The bytes of other clients also fall because their calls go on.
+  return holder.stall == Stall::shut_windows && holder.freed_bytes[api::Pool::answers] > passing_bytes;
+}
+
+bool EvictionOracle::was_needed(api::Pool pool) const {
+  // The last victim has freed at most the largest of the stalled clients' parts.
+  std::uint64_t last_bytes = 0;
+  std::uint64_t others_bytes = 0;
   for (const auto& [number, other] : holders_) {
-    if (other.stall != Stall::some_streams && stalled_bytes(other, pool, eviction_look) > bytes)
-      return "another stalled client holds more";
-    if (!other.is_gone || other.bytes[pool] <= bytes) left_bytes += std::min(other.bytes[pool], bytes);
+    last_bytes = std::max(last_bytes, other.freed_bytes[pool]);
+    if (!other.stall) others_bytes += other.freed_bytes[pool];
   }
-  const bool is_tolerable = left_bytes <= subject_.member->gateway().budget().bytes_max(pool) / 4;
-  return is_tolerable ? "stalled clients hold at most a quarter of the memory" : "";
+  PoolLevel before = subject_.member->gateway().budget().level(pool);
+  before.held += last_bytes + others_bytes;
+  // A connection waits if it holds more than is left.
+  return before.is_short() ||
+         std::ranges::any_of(holders_,
+                             [&](const auto& other) {
+                               return other.second.waits[pool] || other.second.bytes[pool] >= before.room_below_mark();
+                             }) ||
+         subject_.member->gateway().budget().has_waiting(pool);
 }
 
 void EvictionOracle::check_victim(const Holder& victim) {
-  if (victim.stall && now_ < victim.came_at + time_of(&Limits::client_stall_ms))
-    return fail("evicts a client before client_stall_ms");
-  std::string wrong = "no other client needs its memory";
-  for (const api::Pool pool : contested_pools) {
-    if (needed_since_[pool] && victim.bytes[pool] > 0 && !wrong.empty()) wrong = objection(victim, pool);
-  }
-  if (!wrong.empty()) fail("evicts a client, although " + wrong);
+  if (now_ < victim.came_at + time_of(&Limits::client_stall_ms)) return fail("evicts a client before client_stall_ms");
+  if (std::ranges::none_of(api::transit_pools, [&](api::Pool pool) { return was_needed(pool); }))
+    fail("evicts a client, although no other call needs its memory");
 }
 
 void EvictionOracle::check_survivors() {
   const api::MemoryBudget& budget = subject_.member->gateway().budget();
   const Duration margin = eviction_look * 4;
-  for (const api::Pool pool : contested_pools) {
-    const bool is_crowded = pool != api::Pool::reserved && budget.bytes(pool) > budget.bytes_max(pool) / 4 * 3;
-    std::optional<Instant>& since = needed_since_[pool];
-    since = is_crowded || budget.waiting(pool) > 0 ? std::optional(since.value_or(now_)) : std::nullopt;
+  for (const api::Pool pool : api::transit_pools) {
+    std::optional<Instant>& since = short_since_[pool];
+    since = budget.bytes(pool) > budget.level(pool).size / 4 * 3 ? std::optional(since.value_or(now_)) : std::nullopt;
     if (!since || now_ < *since + time_of(&Limits::client_stall_ms) + margin) continue;
     std::uint64_t bytes = 0;
     for (const auto& [number, holder] : holders_) bytes += stalled_bytes(holder, pool, margin);
-    if (bytes > budget.bytes_max(pool) / 4)
+    if (bytes > budget.level(pool).size / 4)
       fail("lets stalled clients keep " + std::to_string(bytes) + " bytes that others need");
   }
 }
 
 void EvictionOracle::update(Holder& holder, api::ClientConnection& connection) const {
   const bool is_busy = holder.stall == Stall::some_streams;
-  for (const api::Pool pool : contested_pools) {
+  for (const api::Pool pool : api::transit_pools) {
     const std::uint64_t bytes = holder.bytes[pool] = connection.account().bytes(pool);
+    holder.waits[pool] = connection.account().waits_for(pool);
     if (is_busy && pool != api::Pool::answers) continue;
     std::uint64_t& steady = holder.steady_bytes[pool];
     if (bytes <= steady && bytes + (is_busy ? passing_bytes : 0) >= steady && !connection.is_parked) continue;
@@ -94,6 +100,8 @@ std::uint64_t EvictionOracle::look() {
   for (auto& [number, holder] : holders_) {
     const auto found = connections.find(number);
     holder.is_gone = found == connections.end() || found->second->is_gone();
+    for (const api::Pool pool : api::transit_pools)
+      holder.freed_bytes[pool] = left_of(holder.bytes[pool], holder.is_gone ? 0 : found->second->account().bytes(pool));
   }
   const bool is_for_budget = take_report(&Limits::clients_bytes_max, budget_reports_);
   const bool is_for_deadline = take_report(&Limits::client_deadline_ms, deadline_reports_);
@@ -101,7 +109,7 @@ std::uint64_t EvictionOracle::look() {
   std::uint64_t evicted = 0;
   for (const auto& [number, holder] : holders_) {
     if (!holder.stall) continue;
-    if (holder.is_gone && is_for_budget) {
+    if (is_for_budget && (holder.is_gone || has_lost_streams(holder))) {
       check_victim(holder);
       ++evicted;
     } else if (holder.is_gone && is_for_deadline && now_ < holder.came_at + deadline) {

@@ -41,13 +41,16 @@ class EvictionOracle {
     Instant changed_at = {};
     api::PerPool<std::uint64_t> bytes = {};
     api::PerPool<std::uint64_t> steady_bytes = {};  ///< Its peak, since `changed_at`.
+    api::PerPool<std::uint64_t> freed_bytes = {};   ///< By the last event.
+    api::PerPool<bool> waits = {};
     bool is_gone = false;
   };
 
   /// The least that the member must count as stalled by now.
   std::uint64_t stalled_bytes(const Holder& holder, api::Pool pool, Duration margin) const;
-  /// Why the eviction does not serve this pool, or "".
-  std::string objection(const Holder& victim, api::Pool pool) const;
+  static bool has_lost_streams(const Holder& holder);
+  /// Whether the eviction has served this pool.
+  bool was_needed(api::Pool pool) const;
   void check_victim(const Holder& victim);
   void check_survivors();
   void update(Holder& holder, api::ClientConnection& connection) const;
@@ -59,7 +62,7 @@ class EvictionOracle {
   const Subject& subject_;
   Instant now_;
   std::map<std::uint64_t, Holder> holders_;
-  api::PerPool<std::optional<Instant>> needed_since_;
+  api::PerPool<std::optional<Instant>> short_since_;
   std::uint64_t budget_reports_ = 0;
   std::uint64_t deadline_reports_ = 0;
 };

@@ -82,7 +82,11 @@ void MemoryOracles::check_total() {
                                store.values().missing_bytes();
   if (replica.has_store() && stored + 16'384 < store.encoded_bytes())
     fail(Oracle::stays_in_budget, "the store has more than is charged");
-  if (memory.total() <= memory.limit_bytes()) return;
+  // Without sockets, the simulator reports responses that would fill the pool of an empty member. No gateway holds
+  // them.
+  const std::uint64_t pretended =
+      subject_.plan.uses_sockets ? 0 : left_of(memory.charged(Use::answers), memory.budget(Use::answers));
+  if (memory.total() - pretended <= memory.limit_bytes()) return;
   std::string uses;
   for (std::size_t use = 0; use < use_names.size(); ++use)
     uses.append(" ").append(use_names[use]).append("=").append(std::to_string(memory.charged(static_cast<Use>(use))));
@@ -90,9 +94,9 @@ void MemoryOracles::check_total() {
 }
 
 bool MemoryOracles::lacks_credit(std::uint64_t connection) const {
-  const Replica& replica = subject_.replica();
+  const Limits& limits = subject_.replica().config().limits;
   return run_.full.contains(connection) ||
-         run_.answers_bytes >= std::min(replica.config().limits.clients_bytes_max, replica.memory().limit_bytes() / 5);
+         run_.answers_bytes >= std::min(limits.clients_bytes_max, Memory(limits).share(Use::answers));
 }
 
 void MemoryOracles::check_reply(const Reply& reply, std::uint64_t free_bytes) {
@@ -126,6 +130,11 @@ void MemoryOracles::note_waits() {
   for (const auto& [place, grant] : scheduler.queue()) {
     if (!run_.full.contains(place.first)) run_.waits.try_emplace(place.first, Wait{place.second});
   }
+  // While the pool is short, only responses that have begun take turns.
+  if (!scheduler.has_deferred()) return;
+  std::erase_if(run_.waits, [&](const auto& wait) {
+    return scheduler.queue().find({wait.first, wait.second.ticket})->second.is_first;
+  });
 }
 
 void MemoryOracles::count(Counts& counts) const {

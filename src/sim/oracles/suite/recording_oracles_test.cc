@@ -142,7 +142,7 @@ TEST_CASE("a replay finds what a watcher misses, or gets wrongly, even if it is 
     CHECK(member.oracles->checked().events == 1);
   }
   SUBCASE("nothing, while the member has no room for answers") {
-    member.turn({MemoryCharged{Use::answers, 1 << 30}});
+    member.turn({MemoryCharged{Use::answers, no_bound}});
     member.ask(put);
     CHECK(member.oracles->checked().events == 0);
     member.turn({MemoryCharged{Use::answers, 0}});
@@ -243,7 +243,7 @@ TEST_CASE("the answer to a put may wait for memory until its client's deadline")
     member.turn({});
     ClientRequest put = member.call_of(kv::Method::put, encode_request(Put{.key = "a", .wants_previous = true}));
     put.deadline = member.now + Duration::seconds(60);
-    member.turn({MemoryCharged{Use::answers, UINT32_MAX}, put});
+    member.turn({MemoryCharged{Use::answers, no_bound}, put});
     member.now = member.now + Duration::seconds(30);
     member.turn({Woken{}},
                 oversleeps ? Lie([](auto&, Effects& effects) { effects.wake_at = Instant::never(); }) : nullptr);
