@@ -17,6 +17,7 @@ from typing import Any
 from tests.bench.backlog_rows import BacklogRows
 from tests.bench.cluster_rows import ClusterRows, end
 from tests.bench.noise import Median
+from tests.bench.slow_client_rows import SlowClientRows
 from tests.integration.authority import Authority
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
 from tests.integration.switchboard import Switchboard
@@ -73,6 +74,7 @@ class FieldRows:
         if self.bench.wanted(name := f"a wiped member with {pods * POD_BYTES // 10**6} MB: start to full strength"):
             self.bench.add(name, {side: self.rejoin(pods, side) for side in self.bench.sides}, "s")
         BacklogRows(self.bench).run()
+        SlowClientRows(self.bench).run()
 
     @contextlib.contextmanager
     def cluster(self, side: str, round_trip: float = 0) -> Iterator[Cluster]:

@@ -16,6 +16,7 @@ from typing import Self
 from tests.integration.servers import HOST, Server, free_ports
 
 CHUNK_BYTES = 256 << 10
+BOTTLENECK_CHUNK_BYTES = 16 << 10
 WINDOW_BYTES = 4 << 20  # Linux's largest buffer for sending, by default.
 # The names of the members at the ends of a connection. Any other process has the empty name.
 Pair = frozenset[str]
@@ -44,9 +45,10 @@ def open_files(pid: int) -> Iterator[str]:
 
 class Switchboard:
     def __init__(self, members: Sequence[Server] = (), round_trip_seconds: float = 0,
-                 bytes_per_second: int | None = None) -> None:
+                 bytes_per_second: int | None = None, is_bottleneck: bool = False) -> None:
         """Takes over the peer ports of the members, which must not be running. The rate applies to each connection
-        and direction."""
+        and direction. At a bottleneck all of them share the rate, and the relays read little ahead, so unsent bytes
+        stay with the server."""
         self.members = members
         self.cuts: set[Pair] = set()
         self.delays: dict[str, float] = {}  # In further seconds each way, by the name of the member.
@@ -54,6 +56,9 @@ class Switchboard:
         self.breaking: dict[str, int] = {}  # A connection of these names breaks after so many bytes.
         self.owners: dict[str, str] = {}  # The names of the members, by those of their sockets.
         self.bytes_per_second = bytes_per_second
+        self.is_bottleneck = is_bottleneck
+        self.chunk_bytes = BOTTLENECK_CHUNK_BYTES if is_bottleneck else CHUNK_BYTES
+        self.busy_until = 0.0  # When the link has carried the chunks that wait for it.
         self.round_trip = round_trip_seconds
         self.loop = asyncio.new_event_loop()
         self.thread = threading.Thread(target=self.loop.run_forever)
@@ -88,6 +93,25 @@ class Switchboard:
     def arrival(self, pair: Pair) -> float:
         return self.loop.time() + self.round_trip / 2 + max(self.delays.get(name, 0) for name in pair)
 
+    def transmission_seconds(self, size: int, rate: int) -> float:
+        """Takes the next turn on the link."""
+        now = self.loop.time()
+        self.busy_until = (max(now, self.busy_until) if self.is_bottleneck else now) + size / rate
+        return self.busy_until - now
+
+    async def dial(self, port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+        if not self.is_bottleneck:
+            return await asyncio.open_connection(HOST, port, limit=self.chunk_bytes)
+        with contextlib.ExitStack() as on_failure:
+            far = on_failure.enter_context(socket.socket())
+            far.setblocking(False)
+            far.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, self.chunk_bytes)
+            # With the loopback's segments of 64 KiB, Linux would give the server megabytes of send buffer.
+            far.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1_400)
+            await self.loop.sock_connect(far, (HOST, port))
+            on_failure.pop_all()
+        return await asyncio.open_connection(sock=far, limit=self.chunk_bytes)
+
     def before(self, target_port: int | Callable[[], int], port: int = 0, called: str = "") -> int:
         """Returns the port that leads to `target_port` over this network."""
         def on_accepted(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -105,7 +129,7 @@ class Switchboard:
             caller = self.caller(writer) if called and self.members else ""
             pair = frozenset((called, caller))
             await asyncio.sleep(due - self.loop.time())
-            far_reader, far_writer = await asyncio.open_connection(HOST, target_port, limit=CHUNK_BYTES)
+            far_reader, far_writer = await self.dial(target_port)
             with contextlib.closing(far_writer):
                 async with asyncio.TaskGroup() as tasks:
                     self.carry(tasks, reader, far_writer, pair)
@@ -128,11 +152,11 @@ class Switchboard:
                     await asyncio.sleep(due - self.loop.time())
                     unacknowledged -= size
                 try:
-                    chunk = await reader.read(CHUNK_BYTES)
+                    chunk = await reader.read(self.chunk_bytes)
                 except OSError:
                     chunk = b""  # A reset must not overtake the data, or cross a cut.
                 if self.bytes_per_second:
-                    await asyncio.sleep(len(chunk) / self.bytes_per_second)
+                    await asyncio.sleep(self.transmission_seconds(len(chunk), self.bytes_per_second))
                 unacknowledged += len(chunk)
                 under_way.put_nowait((self.arrival(pair), chunk))
 
