@@ -158,6 +158,9 @@ TEST_CASE("during an election, a call that requires a leader waits for one") {
     client.exchange();
     CHECK(member.inbox.requests.size() + client.results.size() == 0);
     member.facts.leader = is_elected;
+    member.report();
+    member.loop.settle();
+    CHECK(member.inbox.requests.size() == (is_elected ? 1 : 0));
     member.loop.advance(Duration::milliseconds(200));
     client.exchange();
     CHECK(member.inbox.requests.size() == (is_elected ? 1 : 0));

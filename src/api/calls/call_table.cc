@@ -15,8 +15,6 @@
 namespace metastore::api {
 namespace {
 
-/// How often held calls look whether a leader is known.
-constexpr Duration leader_glance = Duration::milliseconds(5);
 constexpr std::size_t logged_key_bytes_max = 256;
 
 bool may_be_read(kv::Method method) {
@@ -109,11 +107,16 @@ bool CallTable::submit(RequestId id, Bytes request, const port::Credentials& cre
     inbox_.post_call(ClientRequest{id, call.method, std::move(request), call.deadline, asked_at}, credentials);
     return true;
   }
-  if (held_.empty()) loop_.run_at(*this, loop_.now() + leader_glance);
-  held_.push_back({{id, call.method, std::move(request), call.deadline, asked_at},
-                   credentials,
-                   facts_.awaits_leader_until(call.deadline)});
+  hold({{id, call.method, std::move(request), call.deadline, asked_at},
+        credentials,
+        facts_.awaits_leader_until(call.deadline)});
   return true;
+}
+
+void CallTable::hold(Held held) {
+  held_until_ = std::min(held_until_, held.until);
+  loop_.run_at(*this, held_until_);
+  held_.push_back(std::move(held));
 }
 
 void CallTable::post_large() {
@@ -139,6 +142,7 @@ void CallTable::release(Call& call) {
 }
 
 void CallTable::run() {
+  held_until_ = Instant::never();
   for (Held& held : std::exchange(held_, {})) {
     const RequestId id = held.request.id;
     if (unary(id).sink == nullptr) {
@@ -148,10 +152,9 @@ void CallTable::run() {
     } else if (held.until <= loop_.now()) {
       refuse(id, ErrorCode::no_leader);
     } else {
-      held_.push_back(std::move(held));
+      hold(std::move(held));
     }
   }
-  if (!held_.empty()) loop_.run_at(*this, loop_.now() + leader_glance);
   answer_refused();
 }
 

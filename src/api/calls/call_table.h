@@ -78,6 +78,10 @@ class CallTable final : private port::Task {
   /// client may have canceled it in the bytes that brought it.
   bool submit(RequestId id, Bytes request, const port::Credentials& credentials);
   void answer_refused();
+  /// The replica has had a turn, so a leader may be known.
+  void on_turn() {
+    if (!held_.empty() && facts_.has_leader()) loop_.run_soon(*this);
+  }
   /// Hands on the large requests whose turn has come.
   void post_large();
   bool can_post_large() const { return large_.can_take(); }
@@ -152,6 +156,7 @@ class CallTable final : private port::Task {
 
   /// Submits or refuses the held calls.
   void run() override;
+  void hold(Held held);
   Call& add(const CallStart& start, bool is_counted);
   /// Requires: the unary call has not been removed.
   Call& unary(RequestId id);
@@ -198,6 +203,7 @@ class CallTable final : private port::Task {
   bool is_away_ = false;
   bool is_stale_ = false;
   std::vector<Held> held_;
+  Instant held_until_ = Instant::never();  ///< The earliest of them.
   LogQueue large_{budget_};
   std::vector<std::pair<RequestId, Event>> backup_requests_;
 };
