@@ -282,6 +282,7 @@ TEST_CASE("stalled streams go first, then stalled connections, then the slowest,
     member.loop.advance(Duration::seconds(1));
   }
   CHECK(member.causes().empty());
+  member.checks_counts = false;
   Account others(member.gateway.budget(), 99, "");
   const auto fill = [&](bool has_waiter) {
     others.add(Pool::answers, member.gateway.budget().level(Pool::answers).room_below_mark());
@@ -479,6 +480,7 @@ TEST_CASE("the queue of a socket counts, bounds its writes, and is dropped with 
 
 TEST_CASE("while the pool is short, the writes to a client that takes them grow, and others stay small") {
   TestMember member({.limits = {.answers_bytes_max = 100'000'000}});
+  member.checks_counts = false;
   Account others(member.gateway.budget(), 99, "");
   others.add(Pool::answers, 75'000'000);
   FakeSocket& socket = member.connect();
@@ -593,6 +595,21 @@ TEST_CASE("a connection that sends much is read all the same while its answers w
   member.settle();
   member.exchange(socket, FrameWriter::window_update(1, 50'000));
   CHECK(member.held(Pool::answers) < 1'000);
+}
+
+TEST_CASE("a miscount is found by the check, and stops no call") {
+  SmallMember member;
+  TestClient& client = member.client();
+  member.checks_counts = false;
+  member.gateway.budget().on_executed(500'000);
+  member.gateway.clients().at(1)->account().remove(Pool::connections, 500'000);
+  CHECK(member.gateway.miscount() == "connections counts 0 instead of 12288");
+  client.http2.call(put, filler(100'000), std::nullopt);
+  client.exchange();
+  member.answer_all(100'000);
+  client.exchange();
+  CHECK(successes(client) == 1);
+  CHECK(member.log.lines.empty());
 }
 
 TEST_CASE("probes are answered at the limit of connections, and make room for each other") {

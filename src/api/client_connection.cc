@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "api/calls/recount.h"
 #include "api/gateway.h"
 
 namespace metastore::api {
@@ -62,6 +63,24 @@ ClientConnection::ClientConnection(Gateway& gateway, port::Loop& loop, const Ses
 ClientConnection::~ClientConnection() {
   loop_.cancel(*this);
   loop_.cancel(measure_);
+}
+
+void ClientConnection::check(Recount& recount) const {
+  visit(
+      [&](const auto& protocol) {
+        protocol.check(recount);
+        // The next flush brings these two up to date.
+        if (waits_for_flush || is_gone_ || is_closing_) return;
+        recount.compare("a connection's input", received_bytes_, unread_.held_bytes() + protocol.held_bytes());
+        recount.compare("a connection's output", copied_bytes_, written_bytes_ + protocol.buffered_bytes());
+      },
+      protocol_);
+  PerPool<std::uint64_t> bytes;
+  bytes[Pool::connections] = fixed_bytes_ + queues_.unread_bytes();
+  bytes[Pool::requests] = received_bytes_;
+  bytes[Pool::answers] = copied_bytes_ + queues_.unsent_bytes();
+  recount.socket_bytes += queues_.unsent_bytes() + queues_.unread_bytes();
+  account_.check(recount, bytes);
 }
 
 void ClientConnection::flush_soon() { gateway_.flush_soon(*this); }

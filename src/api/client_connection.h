@@ -111,6 +111,7 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   bool has_finite_calls() const;
   /// The connection has ended and all its calls are canceled: it is to be destroyed.
   bool is_gone() const { return is_gone_; }
+  void check(Recount& recount) const;
 
   /// Kept by the gateway: where this connection is queued.
   bool waits_for_flush = false;
@@ -143,6 +144,7 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
     bool is_idle() const { return true; }
     bool has_finite_calls() const { return false; }
     void close() {}
+    void check(Recount&) const {}
   };
 
   struct Flush final : port::Task {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/calls/copy_grant.h"
+#include "api/calls/recount.h"
 #include "core/base/assert.h"
 #include "core/base/urls.h"
 
@@ -218,6 +219,14 @@ void Gateway::hand_out_room() {
     }
   }
   CopyGrant::hand_out(budget_);
+}
+
+std::string Gateway::miscount() const {
+  Recount recount;
+  calls_.check(recount);
+  for (const auto& [number, connection] : connections_) connection->check(recount);
+  budget_.check(recount);
+  return recount.miscount;
 }
 
 void Gateway::begin_shutdown() {

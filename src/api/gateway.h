@@ -9,6 +9,7 @@
 #include <deque>
 #include <memory>
 #include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -85,6 +86,8 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   const MemoryBudget& budget() const { return budget_; }
   /// Whether all clients have left, and their calls have ended.
   bool is_unused() const { return connections_.empty() && calls_.empty(); }
+  /// The first byte count that differs from what is really held, or "". It visits all connections and calls.
+  std::string miscount() const;
   CallTable& calls() { return calls_; }
   const CallTable& calls() const { return calls_; }
   const CallCounts& call_counts() const { return calls_.counts(); }

@@ -56,6 +56,10 @@ class Http1Exchanges final : private port::Task {
   bool is_idle() const { return !http1_.request_open(); }
   bool has_finite_calls() const { return http1_.request_open() || http1_.request_unfinished(); }
   void close();
+  void check(Recount& recount) const {
+    reservation_.check(recount);
+    if (exchange_) exchange_->check(recount);
+  }
 
  private:
   /// The open exchange has more to do.

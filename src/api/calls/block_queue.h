@@ -16,6 +16,9 @@ class BlockQueue {
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
   Item& operator[](std::size_t at) { return blocks_[(first_ + at) / block_items][(first_ + at) % block_items]; }
+  const Item& operator[](std::size_t at) const {
+    return blocks_[(first_ + at) / block_items][(first_ + at) % block_items];
+  }
   Item& front() { return blocks_.front()[first_]; }
 
   Item& push_back(Item&& item) {

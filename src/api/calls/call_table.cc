@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "api/calls/recount.h"
 #include "api/grpc/rpc.h"
 #include "core/base/assert.h"
 #include "core/base/refusal_lines.h"
@@ -430,6 +431,16 @@ void CallTable::stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& 
     on_end(stream, end.error.has_value() ? status_code(*end.error) : StatusCode::ok);
     finish(stream, end.error, end.detail.view());
   }
+}
+
+void CallTable::check(Recount& recount) const {
+  std::uint64_t in_log_bytes = 0;
+  for (std::size_t at = 0; at < unary_.size(); ++at) {
+    const Call& call = unary_[at];
+    recount.submitted_bytes += call.charged_bytes;
+    in_log_bytes += call.log_turn != 0 ? call.charged_bytes : 0;
+  }
+  large_.check(recount, in_log_bytes);
 }
 
 GrpcStatus CallTable::status_for(ErrorCode error, BytesView detail) const {

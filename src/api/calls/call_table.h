@@ -119,6 +119,7 @@ class CallTable final : private port::Task {
   /// The status of a call that ends now with `error`.
   GrpcStatus status_for(ErrorCode error, BytesView detail) const;
   void stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& ends);
+  void check(Recount& recount) const;
 
  private:
   struct Call {

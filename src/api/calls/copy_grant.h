@@ -33,6 +33,7 @@ class CopyGrant {
   static void hand_out(MemoryBudget& budget);
 
   std::uint64_t reserved_bytes() const { return reservation_.bytes(); }
+  void check(Recount& recount) const { reservation_.check(recount); }
 
  private:
   enum class State : std::uint8_t { none, waiting, granted, converted };

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "api/calls/recount.h"
+
 namespace metastore::api {
 
 std::uint64_t LogQueue::add(ClientRequest request, const port::Credentials& credentials, Account& account) {
@@ -17,6 +19,11 @@ LogQueue::Waiting LogQueue::take() {
   turn_ = first.key().first;
   in_log_bytes_ += first.mapped().request.message.size();
   return std::move(first.mapped());
+}
+
+void LogQueue::check(Recount& recount, std::uint64_t in_log_bytes) const {
+  recount.compare("the sum of large requests in the log", in_log_bytes_, in_log_bytes);
+  for (const auto& [place, waiting] : waiting_) waiting.reservation.check(recount);
 }
 
 }  // namespace metastore::api

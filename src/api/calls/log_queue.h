@@ -33,6 +33,7 @@ class LogQueue {
   /// Requires: can_take(). The request counts as in the log until on_executed().
   Waiting take();
   void on_executed(std::uint64_t bytes) { replace_part(in_log_bytes_, bytes, 0); }
+  void check(Recount& recount, std::uint64_t in_log_bytes) const;
 
  private:
   const MemoryBudget& budget_;

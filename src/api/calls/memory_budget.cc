@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "api/calls/recount.h"
 #include "core/base/limit_line.h"
 
 namespace metastore::api {
@@ -103,6 +104,18 @@ void MemoryBudget::on_executed(std::uint64_t bytes) {
   replace_part(held(Pool::requests), bytes, 0);
 }
 
+void MemoryBudget::check(Recount& recount) const {
+  recount.compare("the pool of connections", bytes(Pool::connections), recount.bytes[Pool::connections]);
+  recount.compare("the pool of requests", bytes(Pool::requests),
+                  recount.bytes[Pool::requests] + recount.submitted_bytes);
+  recount.compare("the pool of responses", bytes(Pool::answers), recount.bytes[Pool::answers] - recount.repeated_bytes);
+  recount.compare("the sum of submitted requests", submitted_bytes_, recount.submitted_bytes);
+  recount.compare("the sum of the sockets", socket_bytes, recount.socket_bytes);
+  std::uint64_t reserved = 0;
+  for (const auto& [connection, bytes] : recount.reserved_bytes) reserved += bytes;
+  recount.compare("the sum of reservations", reserved_bytes_, reserved);
+}
+
 Account::~Account() {
   for (const Pool pool : all_pools) set(pool, 0);
   budget_.unreserved_.remove(connection_);
@@ -174,11 +187,33 @@ void Account::close_stream() {
   --streams_;
 }
 
+void Account::check(Recount& recount, PerPool<std::uint64_t> bytes) const {
+  const std::uint64_t reserved = recount.reserved_bytes[connection_];
+  recount.compare("a connection's sum of reservations", reserved_bytes_, reserved);
+  bytes[Pool::connections] += streams_ * open_call_bytes;
+  bytes[Pool::requests] += reserved;
+  bytes[Pool::answers] += std::exchange(recount.queued_bytes, 0);
+  for (const Pool pool : all_pools) {
+    recount.compare(use_names[static_cast<std::size_t>(use_of(pool))], bytes_[pool], bytes[pool]);
+    recount.bytes[pool] += bytes[pool];
+  }
+}
+
 void Reservation::count(std::uint64_t former, std::uint64_t bytes) {
   account_->has_reserved_ = account_->has_reserved_ || bytes > 0;
   replace_part(account_->reserved_bytes_, former, bytes);
   replace_part(account_->budget_.reserved_bytes_, former, bytes);
   account_->replace(Pool::requests, former, bytes);
+}
+
+void Reservation::check(Recount& recount) const {
+  if (bytes_ > 0) recount.reserved_bytes[account_->connection()] += bytes_;
+}
+
+void QueuedBytes::check(Recount& recount) const {
+  if (account_ == nullptr) return;
+  recount.queued_bytes += queued_part_bytes + size();
+  if (is_shared_ && !recount.shared.emplace(bytes_.data(), size()).second) recount.repeated_bytes += size();
 }
 
 QueuedBytes::QueuedBytes(Bytes bytes, Account* account)

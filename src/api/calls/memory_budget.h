@@ -54,6 +54,7 @@ class PerPool {
 };
 
 class CopyGrant;
+struct Recount;
 
 class MemoryBudget {
  public:
@@ -111,6 +112,9 @@ class MemoryBudget {
   /// Whether the log, which has `bytes` of large requests, can take another. A small write waits for all entries before
   /// it, so only a few large ones are there at a time.
   bool has_room_in_log(std::uint64_t bytes) const { return !is_engine_behind_ && bytes <= submitted_bytes_max_ / 24; }
+
+  /// Call it after all holders.
+  void check(Recount& recount) const;
 
   /// Kept by the gateway, for the parts that have no clock.
   Instant now;
@@ -217,6 +221,9 @@ class Account {
   [[nodiscard]] Limit open_stream();
   void close_stream();
 
+  /// Call it after its holders. `bytes`: what its connection holds besides queued parts, reservations and streams.
+  void check(Recount& recount, PerPool<std::uint64_t> bytes) const;
+
   ClientLabel label;           ///< Kept by the call table.
   std::uint64_t log_turn = 0;  ///< Kept by the LogQueue.
   bool is_local = false;       ///< Its client runs on this machine, and is never sent away.
@@ -259,6 +266,7 @@ class Reservation {
   }
 
   std::uint64_t bytes() const { return bytes_; }
+  void check(Recount& recount) const;
 
  private:
   void count(std::uint64_t former, std::uint64_t bytes);
@@ -290,6 +298,7 @@ class QueuedBytes {
   const Bytes& bytes() const { return bytes_; }
   BytesView view() const { return bytes_.view(); }
   std::size_t size() const { return bytes_.size(); }
+  void check(Recount& recount) const;
 
  private:
   void release();

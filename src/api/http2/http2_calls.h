@@ -81,6 +81,10 @@ class Http2Calls final : public port::CallSink {
   bool has_finite_calls() const { return http2_.has_finite_calls(); }
   /// Cancels all calls: the connection has ended.
   void close();
+  void check(Recount& recount) const {
+    http2_.check(recount);
+    exchanges_.check(recount);
+  }
 
  private:
   void send(port::CallTag call, std::optional<std::uint64_t> message_bytes, std::span<Bytes> parts) override;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/calls/recount.h"
+
 namespace metastore::api {
 namespace {
 
@@ -72,6 +74,18 @@ void Http2Exchanges::remove(Stream& stream) {
   replace_part(held_bytes_, stream.held_bytes, 0);
   replace_part(unsent_bytes_, stream.unsent_bytes, 0);
   streams_.erase(StreamId(stream.id));
+}
+
+void Http2Exchanges::check(Recount& recount) const {
+  std::uint64_t held = 0;
+  std::uint64_t unsent = 0;
+  for (const auto& [id, stream] : streams_) {
+    held += stream.held_bytes;
+    unsent += stream.unsent_bytes;
+    stream.exchange.check(recount);
+  }
+  recount.compare("the sum of HTTP requests", held_bytes_, held);
+  recount.compare("the sum of HTTP responses", unsent_bytes_, unsent);
 }
 
 }  // namespace metastore::api

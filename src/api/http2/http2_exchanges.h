@@ -29,6 +29,7 @@ class Http2Exchanges {
   bool has_ready() const { return !ready_.empty(); }
   /// The answers that are not converted into responses yet.
   std::uint64_t unsent_bytes() const { return unsent_bytes_; }
+  void check(Recount& recount) const;
 
  private:
   struct Stream final : port::Task {

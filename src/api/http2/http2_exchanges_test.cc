@@ -125,6 +125,7 @@ TEST_CASE("a client that takes no responses gets only so many pages, and its ref
   }
   FrameClient client(options, 0);
   client.send();
+  client.member.checks_counts = false;
   Account others(client.member.gateway.budget(), 99, "");
   others.add(Pool::answers, 200'000);
   client.member.gateway.clients().at(1)->account().add(Pool::answers, light_bytes);
@@ -139,6 +140,7 @@ TEST_CASE("one read of thousands of requests does not go far beyond the budget")
   constexpr std::uint64_t budget_bytes = 4'000'000;
   FrameClient client({.limits = {.clients_bytes_max = budget_bytes}}, 0);
   MemoryBudget& budget = client.member.gateway.budget();
+  client.member.checks_counts = false;
   Account others(budget, 99, "");
   others.add(Pool::requests, budget_bytes / 2);
   std::string bytes;

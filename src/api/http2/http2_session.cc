@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/calls/recount.h"
 #include "api/http2/http2_stream.h"
 #include "core/base/assert.h"
 
@@ -149,6 +150,19 @@ bool Http2Session::use_room(Instant now) {
 void Http2Session::count_received(Stream& stream) {
   const std::uint64_t bytes = stream.unreserved_bytes();
   replace_part(received_bytes_, std::exchange(stream.received_bytes, bytes), bytes);
+}
+
+void Http2Session::check(Recount& recount) const {
+  std::uint64_t received = 0;
+  std::uint64_t unsent = 0;
+  for (const auto& stream : streams_) {
+    received += stream->unreserved_bytes();
+    unsent += stream->body.unsent_bytes();
+    stream->body.check(recount);
+    stream->reservation.check(recount);
+  }
+  recount.compare("a session's sum of requests", received_bytes_, received);
+  recount.compare("a session's sum of responses", waiting_bytes_, unsent);
 }
 
 void Http2Session::count_unsent(Stream& stream, std::uint64_t former_bytes) {

@@ -131,6 +131,8 @@ class Http2Session final : private http2::TransportUser {
   /// Whether a unary call or a backup is under way, from its first header to the last byte of its answer.
   bool has_finite_calls() const;
 
+  void check(Recount& recount) const;
+
   /// As in Transport.
   void begin_shutdown() { transport_.begin_shutdown(); }
   bool is_unused() const { return transport_.is_unused(); }

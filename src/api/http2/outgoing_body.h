@@ -31,6 +31,9 @@ class OutgoingBody {
   /// Appends the next `bytes` bytes to `out`, and returns how many of them belong to messages.
   /// Requires: bytes <= unsent_bytes().
   std::uint64_t send(std::uint64_t bytes, Rope& out);
+  void check(Recount& recount) const {
+    for (const Piece& piece : pieces_) piece.bytes.check(recount);
+  }
 
  private:
   struct Piece {

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/calls/recount.h"
 #include "api/grpc/rpc.h"
 #include "api/http/query.h"
 #include "api/http/web_socket.h"
@@ -246,6 +247,16 @@ void HttpCall::end_response() {
   send_body();
   out_.end =
       is_ok || (rpc_.streams_responses && !is_within_line_) ? ResponseParts::End::complete : ResponseParts::End::broken;
+}
+
+void HttpCall::check(Recount& recount) const {
+  std::uint64_t unsent = 0;
+  for (const Part& part : parts_) {
+    unsent += part.bytes.size();
+    part.bytes.check(recount);
+  }
+  copy_.check(recount);
+  recount.compare("an HTTP response", unsent_bytes_, unsent);
 }
 
 std::uint64_t HttpCall::held_bytes() const {

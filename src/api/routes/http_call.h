@@ -51,6 +51,7 @@ class HttpCall final : public port::CallSink {
   std::uint64_t unsent_bytes() const { return unsent_bytes_; }
   /// Without the parts of the answer, which count themselves.
   std::uint64_t held_bytes() const;
+  void check(Recount& recount) const;
 
  private:
   struct Part {

@@ -59,6 +59,9 @@ class HttpExchange final : public port::CallSink {
 
   std::uint64_t unsent_bytes() const { return call_ ? call_->unsent_bytes() : 0; }
   std::uint64_t held_bytes() const { return call_ ? call_->held_bytes() : 0; }
+  void check(Recount& recount) const {
+    if (call_) call_->check(recount);
+  }
 
  private:
   void send(port::CallTag, std::optional<std::uint64_t>, std::span<Bytes>) override {}

@@ -13,6 +13,7 @@
 #include "api/http2/http2_client.h"
 #include "api/testing/fake_ports.h"
 #include "api/testing/frames.h"
+#include "core/base/assert.h"
 #include "core/base/variant.h"
 
 namespace metastore::api::testing {
@@ -47,6 +48,8 @@ struct TestMember {
         drained = true;
       }
     }
+    if (const std::string miscount = checks_counts ? gateway.miscount() : ""; !miscount.empty())
+      assertion_failed(miscount.c_str(), __FILE__, __LINE__);
   }
   void answer(RequestId id, Variant<Bytes, ErrorCode> result) {
     std::vector<Reply> replies;
@@ -62,6 +65,7 @@ struct TestMember {
     loop.settle();
   }
 
+  bool checks_counts = true;  ///< Off if the test adds bytes that nothing holds.
   ManualLoop loop;
   FakeInbox inbox;
   FakeFacts facts;

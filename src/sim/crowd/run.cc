@@ -77,6 +77,7 @@ class CrowdRun final : private port::Logger, private port::Supervisor {
       observed_.memory_bytes_peak = std::max(observed_.memory_bytes_peak, member_->replica().memory().total());
       if (scene_.world.now() < samples_at_) continue;
       samples_at_ = scene_.world.now() + sample_interval;
+      if (observed_.failure.empty()) observed_.failure = member_->gateway().miscount();
       std::uint64_t kernel_bytes = 0;
       for (const auto& client : clients_) kernel_bytes += client->socket().kernel_bytes();
       observed_.kernel_bytes_peak = std::max(observed_.kernel_bytes_peak, kernel_bytes);

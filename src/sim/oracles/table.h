@@ -104,7 +104,7 @@ namespace metastore::sim {
   X(stays_in_budget, "memory/stays-in-budget", "memory", \
     "In each turn, the charged bytes cover the store and stay within the memory limit.") \
   X(no_leak, "memory/no-leak", "pools", \
-    "Once all clients have left, the gateway and the replica hold nothing for them.") \
+    "The gateway counts exactly the bytes that it holds. Once all clients have left, nothing is held for them.") \
   X(waits_for_credit, "memory/waits-for-credit", "credit", \
     "No part of a list or a backup, and no large previous value, is produced while there is no room for it.") \
   X(fair_share, "memory/fair-share", "fairness", \

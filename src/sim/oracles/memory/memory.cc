@@ -50,6 +50,8 @@ void MemoryOracles::check_pools(const Effects& effects) {
       fail(Oracle::no_leak, "the clients have left, and " + std::string(pool) + " still has " + std::to_string(held));
   };
   const api::Gateway& gateway = subject_.member->gateway();
+  if (const std::string miscount = gateway.miscount(); !miscount.empty())
+    fail(Oracle::no_leak, "miscounts: " + miscount);
   run_.was_connected = run_.was_connected || !gateway.is_unused();
   if (gateway.is_unused() && std::exchange(run_.was_connected, false)) {
     ++idle_gateways_;
