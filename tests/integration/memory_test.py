@@ -260,6 +260,23 @@ class Limited(unittest.TestCase):
         self.assertGreater(begun, 0)
         self.assertEqual(["w/1", "w/2"], client.keys("w/"))
 
+    def rewrite(self, keys, connections):
+        puts = (field(1, b"/big/%03d" % key) + b"\x28\x01" for key in range(keys))
+        return self.calls(connections, connections, b"KV/Txn", b"".join(field(2, field(2, put)) for put in puts))
+
+    def put_large_values(self, keys):
+        for key in range(keys):
+            self.assertTrue(self.calls(1, 1, b"KV/Put", field(1, b"/big/%03d" % key) + field(2, bytes(1_400_000))))
+
+    def test_rewrites_by_ignore_value_wait_or_are_refused(self):
+        self.start()
+        self.put_large_values(60)
+        self.assertEqual(self.rewrite(60, 6), LIMIT >= 512 << 20)
+        self.assertTrue(self.rewrite(15, 6))
+        client = HttpClient(self, self.server.endpoint)
+        puts = [{"request_put": {"key": b64(f"/big/{key:03}"), "ignore_value": True}} for key in range(60)]
+        self.assertEqual(403, client.attempt("kv/txn", {"success": puts}, client.enable_auth("other/"))[0])
+
     def test_leases_count_at_a_start(self):
         self.server = self.enterContext(Server(METASTORE, ["--unsafe-no-fsync"]))
         for _ in range(65):

@@ -93,6 +93,8 @@ class Applier {
   }
   /// Whether a command has stopped in the middle. Leases may have lost some of their keys; nothing else shows it.
   bool is_half_applied() const { return execution_.has_value() || revocation_.has_value(); }
+  /// What that command has stored by ignore_value. No figure of the store has it yet.
+  std::uint64_t half_applied_bytes() const { return execution_ ? execution_->rewritten_bytes() : 0; }
 
   /// See State. The caller uses it to end a step in time.
   std::uint64_t work_bytes() const { return work_bytes_; }

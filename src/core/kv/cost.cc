@@ -43,6 +43,24 @@ std::uint64_t cost(Method method, BytesView message) {
   }
 }
 
+std::uint64_t rewritten_bytes(const mvcc::Store& store, const PutRequest& request, std::uint64_t bytes_min) {
+  if (!request.ignore_value) return 0;
+  const mvcc::Record record = store.get(request.key, store.current_revision());
+  return std::max<std::uint64_t>(bytes_min, record && record.is_large() ? record.size() : 0);
+}
+
+std::uint64_t rewritten_bytes(const mvcc::Store& store, const TxnRequest& request, std::uint64_t bytes_min) {
+  std::uint64_t larger = 0;
+  for (const std::vector<Operation>* branch : {&request.success, &request.failure}) {
+    std::uint64_t sum = 0;
+    for (const Operation& operation : *branch)
+      sum += visit([&](const auto& body) { return rewritten_bytes(store, body, bytes_min); }, operation.request);
+    larger = std::max(larger, sum);
+    if (request.compare.empty()) break;
+  }
+  return larger;
+}
+
 std::uint64_t resident_bytes(const Applier& applier, bool has_engine) {
   const mvcc::Values& values = applier.store().values();
   return applier.store().resident_bytes() + applier.lessor().size() * resident_bytes_a_lease +

@@ -23,6 +23,16 @@ std::uint64_t cost(const Body&) {
 /// The cost of a received message that is not checked yet; 0 if it cannot be read.
 std::uint64_t cost(Method method, BytesView message);
 
+/// The large values that a request would store again by ignore_value, if it were applied now. They are not in its
+/// message, and the quota does not count them. For a txn, it is the larger branch. Each such put counts at least
+/// `bytes_min`.
+std::uint64_t rewritten_bytes(const mvcc::Store& store, const PutRequest& request, std::uint64_t bytes_min = 0);
+std::uint64_t rewritten_bytes(const mvcc::Store& store, const TxnRequest& request, std::uint64_t bytes_min = 0);
+template <typename Body>
+std::uint64_t rewritten_bytes(const mvcc::Store&, const Body&, std::uint64_t = 0) {
+  return 0;
+}
+
 /// dbSizeInUse. It depends only on applied entries, so it is equal on all members.
 std::uint64_t size_in_use(const Applier& applier);
 /// What of the state cannot leave memory.

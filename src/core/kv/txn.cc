@@ -41,7 +41,10 @@ Record write(const State& state, Transaction& transaction, const PutRequest& req
     // A key that existed before the txn may be deleted by now, because a delete up to "\0" does not count as a
     // conflict. etcd crashes in this case; we continue with an empty value and no lease.
     const Record current = transaction.get(request.key);
-    if (request.ignore_value) value = current ? current.value() : BytesView();
+    if (request.ignore_value) {
+      value = current ? current.value() : BytesView();
+      state.work_bytes += value.size();
+    }
     if (request.ignore_lease) lease = current ? current.lease() : LeaseId();
   }
   const Record previous = transaction.put(request.key, value, lease).previous;
@@ -242,8 +245,12 @@ bool Execution::execute(const Step& step) {
       },
       [&](const PutRequest& request) {
         const mvcc::Moment before = moment();
-        is_done = !request.ignore_value || has_value(state_.store.get(request.key, before));
-        if (!is_done) return;
+        if (request.ignore_value) {
+          const Record kept = state_.store.get(request.key, before);
+          is_done = state_.work_bytes < stops_at_ && has_value(kept);
+          if (!is_done) return;
+          rewritten_bytes_ += kept ? kept.size() : 0;
+        }
         if (write(state_, transaction(), request)) item.listing.emplace(RangeRequest{{request.key, {}}}, before);
         item.revision = revision();
       },

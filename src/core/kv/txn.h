@@ -1,6 +1,6 @@
 // Changes of the store, alone and in transactions (etcd: Transactions). All errors are found on the state before the
-// transaction. After that, its execution cannot fail. A request that compares or deletes many keys takes several steps.
-// Readers of the store see none of its changes before the last one.
+// transaction. After that, its execution cannot fail. A request that compares, deletes or rewrites many keys takes
+// several steps. Readers of the store see none of its changes before the last one.
 #ifndef METASTORE_CORE_KV_TXN_H_
 #define METASTORE_CORE_KV_TXN_H_
 
@@ -28,7 +28,7 @@ struct State {
   mvcc::Store& store;
   lease::Lessor& lessor;
   Counts& counts;
-  /// Grows with the keys that are compared or deleted. The unit is the time that a byte of a request takes.
+  /// Grows with the keys that are compared, deleted or rewritten. The unit is the time that a byte of a request takes.
   std::uint64_t& work_bytes;
 };
 
@@ -57,6 +57,8 @@ class Execution {
   bool go_on(std::uint64_t bytes);
   /// The records that it needs next, if go_on() has stopped at a missing value. Otherwise empty.
   const std::vector<mvcc::Record>& needed() const { return needed_; }
+  /// The values that it has stored again so far, by ignore_value.
+  std::uint64_t rewritten_bytes() const { return rewritten_bytes_; }
   /// Errors: those of put(), future_revision, compacted, txn_too_large. After an error, nothing has changed.
   Result<Answer> take_answer(const Header& header);
   /// In place of go_on(): the puts that it would execute, or none if it would fail. The store does not change.
@@ -100,6 +102,7 @@ class Execution {
   std::optional<mvcc::Transaction> transaction_;
   std::vector<AnswerItem> items_;  ///< One for each step that has begun.
   std::size_t executed_ = 0;
+  std::uint64_t rewritten_bytes_ = 0;
 };
 
 /// Deletes a lease and all keys attached to it, in one revision. Like an Execution, it can take several steps.

@@ -24,6 +24,7 @@
 #include "core/replica/requests/prefix_quotas.h"
 #include "core/replica/requests/proposal_router.h"
 #include "core/replica/requests/reconfiguration.h"
+#include "core/replica/requests/rewrites.h"
 #include "core/replica/snapshots/checkpoint_schedule.h"
 #include "core/replica/snapshots/snapshot_exchange.h"
 #include "core/replica/values/prefetcher.h"
@@ -39,6 +40,7 @@ struct Parts {
         changes(state, calls),
         proposals(state, calls, changes, checkpoints),
         large_transactions(state, calls.waiting),
+        rewrites(state, calls.waiting, checkpoints),
         leader_calls(state, calls),
         logins(state, calls, proposals),
         leases(state, calls, leader_calls),
@@ -65,6 +67,7 @@ struct Parts {
   Reconfiguration changes;
   ProposalRouter proposals;
   LargeTransactions large_transactions;
+  Rewrites rewrites;
   LeaderCalls leader_calls;
   Logins logins;
   LeaseDuty leases;
@@ -86,7 +89,7 @@ struct Parts {
   InitialRoot initial_root;
   METASTORE_FIELDS(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
                    space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers,
-                   prefetcher, values, pace, replacements, quotas, health, initial_root);
+                   prefetcher, values, pace, replacements, quotas, health, initial_root, rewrites);
 };
 
 }  // namespace metastore

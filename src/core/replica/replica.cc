@@ -118,6 +118,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   if (auto taken = parts_.large_transactions.take(now, parts_.proposals.proposed_at())) {
     parts_.proposals.append(now, *std::move(taken), effects);
   }
+  while (auto taken = parts_.rewrites.take()) parts_.proposals.append(now, *std::move(taken), effects);
   parts_.compactions.propose_if_due(now, effects);
   parts_.space.run(now, effects);
   parts_.comparison.run(now, effects);
@@ -202,9 +203,13 @@ void Replica::charge_memory() {
   const bool has_engine = config().has_engine;
   memory.charge(Use::store, kv::resident_bytes(applier(), has_engine) + quota_usage().memory_bytes());
   memory.reserve_for_deletion(state_.has_store ? store().deletion_bytes() : 0);
-  memory.charge(Use::cache, has_engine ? store().values().cached_bytes() : 0);
-  memory.charge(Use::log, state_.raft.applied_bytes() + state_.raft.unapplied_bytes() + store().unsaved_bytes() +
-                              parts_.checkpoints.bytes_under_way() + parts_.snapshots.received_bytes() +
+  const std::uint64_t unwritten =
+      applier().half_applied_bytes() + store().unsaved_bytes() + parts_.checkpoints.bytes_under_way();
+  // The cache cannot drop a value before the engine has it, and the engine copies it into its pages.
+  const std::uint64_t cached = has_engine ? store().values().cached_bytes() : 0;
+  memory.charge(Use::cache, left_of(cached, unwritten));
+  memory.charge(Use::log, state_.raft.applied_bytes() + state_.raft.unapplied_bytes() + unwritten +
+                              std::min(cached, unwritten) + parts_.snapshots.received_bytes() +
                               parts_.snapshots.window_bytes());
   memory.charge(Use::reads, store().values().lent_bytes() + calls_.large_answers.held_bytes());
   memory.charge(Use::calls, calls_.held_bytes());
@@ -213,9 +218,7 @@ void Replica::charge_memory() {
 
 bool Replica::is_engine_behind() const { return WriteBacklog(state_).slows_clients(); }
 
-bool Replica::awaits_checkpoint() const {
-  return parts_.checkpoints.is_under_way() && !state_.applier->is_half_applied() && WriteBacklog(state_).is_amplified();
-}
+bool Replica::awaits_checkpoint() const { return parts_.rewrites.delays_next_entry(); }
 
 Instant Replica::wake_at(Instant now) const {
   const bool can_apply = state_.has_store && state_.applied_index < state_.raft.commit_index() &&
@@ -227,14 +230,15 @@ Instant Replica::wake_at(Instant now) const {
     return now;
   }
   // The binding names every part, so that a new part does not compile without its own wake_at().
-  const auto& [checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
-               space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers,
-               prefetcher, values, pace, replacements, quotas, health, initial_root] = parts_;
+  const auto& [checkpoints, snapshots, leader, changes, proposals, large_transactions, rewrites,
+               leader_calls, logins, leases, space, comparison, key_hashes, backups, compactions, defragmentation,
+               transfers, publication, peers, prefetcher, values, pace, replacements, quotas, health, initial_root] =
+      parts_;
   const auto earliest = [now](const auto&... part) { return std::min({part.wake_at(now)...}); };
   return std::min(
-      {earliest(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
-                space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers,
-                prefetcher, values, pace, replacements, quotas, health, initial_root),
+      {earliest(checkpoints, snapshots, leader, changes, proposals, large_transactions, rewrites,
+                leader_calls, logins, leases, space, comparison, key_hashes, backups, compactions, defragmentation,
+                transfers, publication, peers, prefetcher, values, pace, replacements, quotas, health, initial_root),
        state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(), calls_.watches.wake_at(),
        calls_.large_answers.wake_at(), calls_.refuses_deferred_at});
 }
@@ -272,7 +276,7 @@ void Replica::take_raft_output(Effects& effects) {
 
 void Replica::apply_committed(Instant now, Effects& effects) {
   calls_.watches.go_on(state_.store());
-  if (parts_.snapshots.is_installing() || !state_.has_store || awaits_checkpoint()) return;
+  if (parts_.snapshots.is_installing() || !state_.has_store) return;
   // An entry that has taken several steps ends its last one, so that the rest of the turn sees a whole state.
   std::uint64_t bytes_left = state_.applier->is_half_applied() ? 1 : state_.config.limits.apply_bytes_a_step;
   const auto key_at = [this](std::size_t number) {
@@ -280,10 +284,10 @@ void Replica::apply_committed(Instant now, Effects& effects) {
   };
   const LogIndex commit = state_.raft.commit_index();
   for (std::size_t warmed = 0; state_.applied_index < commit && bytes_left > 0 && !calls_.watches.is_busy(); --warmed) {
+    if (awaits_checkpoint()) break;
     if (warmed == 0) warmed = state_.store().warm(commit.value() - state_.applied_index.value(), key_at);
     const raft::Entry& entry = state_.raft.entry(state_.applied_index.next());
     const ReplyCost cost(effects, *state_.applier);
-    const std::uint64_t unsaved_bytes = state_.store().unsaved_bytes();
     if (entry.term == state_.raft.term()) parts_.leases.begin_to_count_down(now);
     if (entry.type == raft::EntryType::normal && !entry.data.empty()) {
       if (!apply_command(now, entry, effects)) break;
@@ -294,9 +298,7 @@ void Replica::apply_committed(Instant now, Effects& effects) {
     }
     if (keeps_applied_) note_applied(entry.term, &entry);
     state_.unsaved_entries_bytes += raft::size_bytes(entry);
-    // With ignore_value, an entry writes more than it has.
-    const std::uint64_t written_bytes = left_of(state_.store().unsaved_bytes(), unsaved_bytes);
-    bytes_left -= std::min(bytes_left, std::max<std::uint64_t>(entry.data.size(), written_bytes) + cost.bytes());
+    bytes_left -= std::min(bytes_left, entry.data.size() + cost.bytes());
   }
   state_.raft.on_applied(state_.applied_index, parts_.checkpoints.written(), state_.memory.share(Use::log) / 2);
 }

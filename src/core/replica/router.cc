@@ -171,7 +171,10 @@ void Router::propose(Instant now, const ClientRequest& client, const kv::Request
                                      is_unbounded ? kv::TxnRule::unbounded : kv::TxnRule::bounded);
   Proposal proposal{
       .key = calls_.waiting.add(client.id, Waiting::For::proposal, now, client.deadline, client.caller.connection),
-      .command = std::move(command)};
+      .command = std::move(command),
+      .rewritten_bytes =
+          visit([this](const auto& body) { return kv::rewritten_bytes(state_.store(), body); }, request.body()),
+      .keeps_values = txn != nullptr && kv::rewritten_bytes(state_.store(), *txn, 1) > 0};
   if (trail_) trail_->proposed.emplace_back(proposal.key, client.id);
   if (parts_.quotas.is_on() && parts_.quotas.may_exceed(request))
     return parts_.quotas.hold({std::move(proposal), is_large(txn)}, request, caller);
@@ -181,6 +184,7 @@ void Router::propose(Instant now, const ClientRequest& client, const kv::Request
 void Router::submit(Instant now, Proposal&& proposal, bool is_large_txn, Effects& effects) {
   if (is_large_txn) return parts_.large_transactions.add(std::move(proposal));
   parts_.proposals.on_client_proposal(now);
+  if (proposal.rewritten_bytes > 0) return parts_.rewrites.add(std::move(proposal));
   parts_.health.on_proposed(now, proposal.key, proposal.command.size());
   parts_.proposals.append(now, std::move(proposal), effects);
 }
@@ -345,6 +349,7 @@ void Router::refuse_late(Instant now, Effects& effects) {
   parts_.logins.forget_late();
   parts_.quotas.forget_late();
   parts_.large_transactions.forget_late();
+  parts_.rewrites.forget_late();
   calls_.reads.forget_late(calls_.waiting);
 }
 

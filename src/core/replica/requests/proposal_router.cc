@@ -9,6 +9,7 @@
 #include "core/kv/command.h"
 #include "core/kv/origin.h"
 #include "core/raft/quorum.h"
+#include "core/replica/requests/rewrites.h"
 
 namespace metastore {
 namespace {
@@ -32,6 +33,10 @@ bool accepts_from(const raft::Raft& raft, MemberId origin) {
 
 void ProposalRouter::append(Instant now, Proposal proposal, Effects& effects) {
   if (proposal.type != raft::EntryType::normal) return append_change(now, std::move(proposal), effects);
+  if (proposal.keeps_values) {
+    if (const auto reason = rewrite_refusal(state_, proposal.command.view(), effects.log_lines))
+      return calls_.answer(proposal.key, *reason, effects);
+  }
   // Without a leader, a proposal waits for one until its deadline, as in etcd. It also waits while leadership is being
   // transferred.
   if (accepts_from(state_.raft, state_.config.member)) {
@@ -147,6 +152,8 @@ void ProposalRouter::on_forward(Instant now, MemberId from, const ProposalForwar
         return refuse(from, forward, ErrorCode::too_many_requests);
       }
     }
+    if (const auto reason = rewrite_refusal(state_, forward.data.view(), state_.raft_output.log_lines))
+      return refuse(from, forward, *reason);
     append_as_leader(now, forward.data);
     return;
   }

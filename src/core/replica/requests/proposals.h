@@ -22,7 +22,9 @@ struct Proposal {
   Waiting::Key key = 0;
   Bytes command;
   raft::EntryType type = raft::EntryType::normal;
-  METASTORE_FIELDS(key, command, type);
+  std::uint64_t rewritten_bytes = 0;  ///< See kv::rewritten_bytes().
+  bool keeps_values = false;          ///< It is a txn with puts that have ignore_value.
+  METASTORE_FIELDS(key, command, type, rewritten_bytes, keeps_values);
 };
 
 class Proposals {

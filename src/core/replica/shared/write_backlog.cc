@@ -34,11 +34,6 @@ bool WriteBacklog::threatens_memory() const {
   return unsaved_bytes() > std::max(state_.memory.share(Use::log) / 2, limits_.checkpoint_bytes);
 }
 
-bool WriteBacklog::is_amplified() const {
-  const std::uint64_t excess = left_of(state_.store().unsaved_bytes(), state_.unsaved_entries_bytes);
-  return excess > limits_.checkpoint_bytes && excess > state_.memory.share(Use::log) / 4;
-}
-
 Limit WriteBacklog::refusing_limit(std::uint64_t allowance, bool is_checkpoint_under_way) const {
   const std::uint64_t unapplied = state_.raft.commit_index().value() - state_.applied_index.value();
   if (unapplied > allowance * limits_.unapplied_entries_max) return &Limits::unapplied_entries_max;

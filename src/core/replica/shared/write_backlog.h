@@ -22,14 +22,13 @@ class WriteBacklog {
   bool strains_engine() const;
   /// Whether it must delay them in any case.
   bool threatens_memory() const;
-  /// Whether the changes are far larger than their entries, as with ignore_value. Slower clients do not help then.
-  bool is_amplified() const;
+  /// Beyond this backlog, writers must wait.
+  std::uint64_t unsaved_bytes_max() const;
   /// The limit at which proposals are refused, or null. `allowance` multiplies the limit of entries.
   Limit refusing_limit(std::uint64_t allowance, bool is_checkpoint_under_way) const;
 
  private:
   std::uint64_t unsaved_bytes() const;
-  std::uint64_t unsaved_bytes_max() const;
 
   const ReplicaState& state_;
   const Limits& limits_;

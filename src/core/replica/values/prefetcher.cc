@@ -7,6 +7,8 @@
 namespace metastore {
 
 void Prefetcher::add_key(BytesView key) {
+  // One txn can need far more. It fetches the rest itself, one value at a time.
+  if (is_full()) return;
   const mvcc::Record record = state_.store().get(key, state_.store().current_revision());
   if (record && record.is_missing()) bytes_ += missing_.emplace_back(record).size();
 }
@@ -43,8 +45,7 @@ void Prefetcher::run() {
   const Limits& limits = state_.config.limits;
   const std::uint64_t bytes_before = bytes_;
   seen_ = std::min(std::max({seen_, state_.applied_index, raft.compacted_index()}), raft.last_index());
-  for (std::uint64_t read = 0;
-       seen_ < raft.last_index() && read < limits.apply_bytes_a_step && bytes_ < 8 * limits.fetch_bytes;) {
+  for (std::uint64_t read = 0; seen_ < raft.last_index() && read < limits.apply_bytes_a_step && !is_full();) {
     seen_ = seen_.next();
     const raft::Entry& entry = raft.entry(seen_);
     read += entry.data.size() + 1;

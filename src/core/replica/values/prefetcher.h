@@ -35,6 +35,7 @@ class Prefetcher {
   void add(const kv::DeleteRangeRequest& erase);
   void add(const kv::TxnRequest& txn);
   void add(const auto&) {}
+  bool is_full() const { return bytes_ >= 8 * state_.config.limits.fetch_bytes; }
   void add_key(BytesView key);
 
   ReplicaState& state_;

@@ -56,7 +56,7 @@ std::string_view ExcuseOracle::check_fetches(const ReplicaStatus& status, const 
   const bool does_log_need_value =
       replica.holds().is_waiting({mvcc::Holder::Kind::entry}) || replica.calls().watches.awaits_values();
   const bool needs_engine =
-      replica.awaits_checkpoint() && replica.store().unsaved_bytes() > replica.memory().reserve() / 4;
+      replica.awaits_checkpoint() && replica.memory().charged(Use::log) > replica.config().limits.checkpoint_bytes;
   if (status.applied_index < status.commit_index && !needs_engine && (!does_log_need_value || light_fetches_.empty()))
     return "leaves a committed entry waiting although it fetches no value for it";
   // Only a read that waits for a value sets this floor.

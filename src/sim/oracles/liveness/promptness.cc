@@ -52,6 +52,7 @@ bool PromptnessOracle::is_late(Instant now, Call& call, const RunningMember& mem
     call.excuse_until(now + terms_.recovery());
     return false;
   }
+  if (call.need == Need::rewrite) call.excuse_until(member.engine_busy_at);
   if (call.need == Need::renewal) call.excuse_until(leader->busy_at);
   if (now <= call.since + terms_.response()) return false;
   if (call.rounds == (call.need >= Need::entries ? 3 : 1)) return true;

@@ -22,6 +22,7 @@ enum class Need : std::uint8_t {
   confirmation,  ///< A linearizable read.
   entry,         ///< A proposal.
   entries,       ///< A proposal after a confirmation, or a second attempt.
+  rewrite,       ///< The same with ignore_value, so it also waits for the engine of its member.
   renewal,       ///< The leader's lessor, which may first commit two lease checkpoints.
 };
 
@@ -64,7 +65,7 @@ class PromptnessOracle {
     int rounds = 0;
     std::optional<LogIndex> target = {};  ///< The leader's last entry when the bound was over.
 
-    bool is_proposal() const { return need == Need::entry || need == Need::entries; }
+    bool is_proposal() const { return need >= Need::entry && need <= Need::rewrite; }
     void excuse_until(Instant until);
   };
   struct Asked {

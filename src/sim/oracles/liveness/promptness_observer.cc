@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/kv/command.h"
+#include "core/kv/cost.h"
 #include "core/kv/request.h"
 #include "core/kv/txn.h"
 
@@ -52,14 +53,18 @@ std::optional<Need> PromptnessObserver::need_of(const ClientRequest& request) co
     case kv::Method::move_leader:
     case kv::Method::defragment:
       return std::nullopt;
+    case kv::Method::put:
     case kv::Method::txn: {
       const Limits& limits = subject_.replica().config().limits;
       const Result<kv::Request> decoded = kv::decode(request.method, request.message, limits);
-      const auto* txn = decoded ? get_if<kv::TxnRequest>(&decoded.value().body()) : nullptr;
-      if (txn == nullptr || !has_comparison(*txn)) break;
+      if (!decoded) break;
+      const auto* txn = get_if<kv::TxnRequest>(&decoded.value().body());
       // The keys of a held transaction are counted later.
-      if (may_be_held || kv::keys_to_compare(store(), *txn, limits.txn_keys_at_once) > limits.txn_keys_at_once)
+      if (txn != nullptr && has_comparison(*txn) &&
+          (may_be_held || kv::keys_to_compare(store(), *txn, limits.txn_keys_at_once) > limits.txn_keys_at_once))
         return std::nullopt;
+      const auto rewrites = [&](const auto& body) { return kv::rewritten_bytes(store(), body, may_be_held) > 0; };
+      if (visit(rewrites, decoded.value().body())) return Need::rewrite;
       break;
     }
     default:

@@ -81,7 +81,8 @@ void MemoryOracles::check_total() {
   full_turns_ += replica.is_memory_full();
   const mvcc::Store& store = replica.store();
   const std::uint64_t stored = memory.charged(Use::store) + memory.charged(Use::cache) + memory.charged(Use::reads) +
-                               store.values().missing_bytes();
+                               store.values().missing_bytes() +
+                               std::min(memory.charged(Use::log), store.values().cached_bytes());
   if (replica.has_store() && stored + 16'384 < store.encoded_bytes())
     fail(Oracle::stays_in_budget, "the store has more than is charged");
   // Without sockets, the simulator reports responses that would fill the pool of an empty member. No gateway holds
