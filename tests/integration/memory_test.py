@@ -11,6 +11,7 @@ import json
 import os
 import re
 import resource
+import shutil
 import subprocess
 import tempfile
 import threading
@@ -276,6 +277,19 @@ class Limited(unittest.TestCase):
         client = HttpClient(self, self.server.endpoint)
         puts = [{"request_put": {"key": b64(f"/big/{key:03}"), "ignore_value": True}} for key in range(60)]
         self.assertEqual(403, client.attempt("kv/txn", {"success": puts}, client.enable_auth("other/"))[0])
+
+    def test_a_small_follower_with_a_slow_disk_applies_the_rewrites_of_a_large_leader(self):
+        if not shutil.which("strace"):
+            self.skipTest("it needs strace")
+        small = self.start_three()
+        self.put_large_values(10)
+        small.terminate()
+        small.wrapper = [*small.wrapper, "strace", "-D", "-f", "--seccomp-bpf", "-qq", "-o", "/dev/null", "-e",
+                         "trace=fdatasync", "-e", "inject=fdatasync:delay_enter=1000000"]
+        small.start()
+        for _ in range(20):
+            self.assertTrue(self.rewrite(10, 1))
+        wait_until(lambda: etcdctl(small.endpoint, "get", "none")[0] == 0, 120)
 
     def test_leases_count_at_a_start(self):
         self.server = self.enterContext(Server(METASTORE, ["--unsafe-no-fsync"]))

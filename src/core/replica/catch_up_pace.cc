@@ -24,8 +24,8 @@ bool CatchUpPace::must_delay() const {
   return is_strained && state_.raft.lacks_committed_entries() && is_dispensable();
 }
 
-void CatchUpPace::run(std::vector<Envelope>& messages) {
-  const bool delays = must_delay();
+void CatchUpPace::run(std::vector<Envelope>& messages, bool is_applying_delayed) {
+  const bool delays = must_delay() || (is_applying_delayed && WriteBacklog(state_).is_log_behind());
   if (!delays && delayed_) messages.insert(messages.begin(), *std::exchange(delayed_, std::nullopt));
   for (Envelope& envelope : messages) {
     auto* const reply = get_if<raft::AppendReply>(&envelope.message);

@@ -21,7 +21,8 @@ class CatchUpPace {
   CatchUpPace(const ReplicaState& state, const Reconfiguration& changes) : state_(state), changes_(changes) {}
 
   /// Called with all messages of a turn, after its checkpoint was taken.
-  void run(std::vector<Envelope>& messages);
+  /// `is_applying_delayed`: committed entries wait for the engine, so further ones pile up in the log.
+  void run(std::vector<Envelope>& messages, bool is_applying_delayed = false);
   Instant wake_at(Instant) const { return Instant::never(); }
 
  private:

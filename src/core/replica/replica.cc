@@ -142,7 +142,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.defragmentation.run(now, effects);
   parts_.backups.run(now, effects);
   parts_.checkpoints.take_if_due(now, effects);
-  parts_.pace.run(effects.messages);
+  parts_.pace.run(effects.messages, awaits_checkpoint());
 
   // Answer requests and streams, within this step's budget.
   router_.take_confirmed_reads();

@@ -22,7 +22,7 @@ bool WriteBacklog::slows_clients() const {
   // Entries pile up behind a large one. At the limit, even small requests would be refused.
   const std::uint64_t unapplied = state_.raft.last_index().value() - state_.applied_index.value();
   if (state_.applier->is_half_applied() && unapplied > limits_.unapplied_entries_max / 2) return true;
-  return unsaved_bytes() > unsaved_bytes_max() || state_.raft.unapplied_bytes() > state_.memory.share(Use::log) / 4;
+  return unsaved_bytes() > unsaved_bytes_max() || is_log_behind();
 }
 
 bool WriteBacklog::strains_engine() const {

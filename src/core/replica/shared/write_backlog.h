@@ -22,6 +22,8 @@ class WriteBacklog {
   bool strains_engine() const;
   /// Whether it must delay them in any case.
   bool threatens_memory() const;
+  /// Whether many bytes of entries wait to be applied.
+  bool is_log_behind() const { return state_.raft.unapplied_bytes() > state_.memory.share(Use::log) / 4; }
   /// Beyond this backlog, writers must wait.
   std::uint64_t unsaved_bytes_max() const;
   /// The limit at which proposals are refused, or null. `allowance` multiplies the limit of entries.
