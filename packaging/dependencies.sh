@@ -127,7 +127,9 @@ want_program() {  # PROGRAM PACKAGE
 bench_etcd() {
   local newest=$PWD/build/etcd/newest
   if has go; then
-    go -C tests/bench/etcd build -o "$newest" go.etcd.io/etcd/server/v3 >build/etcd.log 2>&1 && echo "$newest" && return
+    go -C tests/bench/etcd build -o "$newest" go.etcd.io/etcd/server/v3 >build/etcd.log 2>&1 &&
+      go -C tests/bench/etcd build -o "$PWD/build/etcd/etcdutl" go.etcd.io/etcd/etcdutl/v3 >>build/etcd.log 2>&1 &&
+      echo "$newest" && return
     echo "dev: cannot build the newest etcd (log: build/etcd.log), so Debian's is measured" >&2
   fi
   want_etcd >&2

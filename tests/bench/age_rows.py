@@ -7,7 +7,9 @@ import time
 from pathlib import Path
 from typing import Any
 
+from tests.bench.failures import Failed, attempt, cells
 from tests.bench.process_figures import bytes_to_device, cpu_seconds
+from tests.bench.table import are_numbers
 from tests.integration.servers import Server, etcdctl
 
 WRITES_A_DAY = 1_100_000
@@ -20,7 +22,7 @@ Figures = dict[tuple[str, str], float]
 def ctl(server: Server, *words: str) -> str:
     status, output, error = etcdctl(server.endpoint, "--command-timeout=120s", *words, seconds=130)
     if status != 0:
-        raise SystemExit(f"bench: etcdctl {words[0]}: {error}")
+        raise Failed(f"etcdctl {words[0]}: {error}")
     return str(output)
 
 
@@ -68,6 +70,12 @@ def costs(server: Server) -> Figures:
             ("needs-at-most-bytes", "MiB"): int(needs[-1]) / MIB if needs else 0}
 
 
+def age(bench: Any, server: Server, rounds: int) -> Figures:
+    figures = live(bench, server.start(), rounds) | costs(server)
+    server.terminate(seconds=120)
+    return figures
+
+
 def add_age_rows(bench: Any) -> None:
     days = float(bench.settings.values.get("days", 1))
     young, aged = {}, {}
@@ -77,12 +85,13 @@ def add_age_rows(bench: Any) -> None:
                 server.arguments.append("--trace-size=8GiB")
             # The other side lives for a day at most.
             writes = WRITES_A_DAY * (days if side == bench.sides[0] else min(days, 1))
-            young[side] = live(bench, server.start(), YOUNG_ROUNDS) | costs(server)
-            aged[side] = live(bench, server, max(1, round(writes / KEYS))) | costs(server)
-            server.terminate(seconds=120)
+            young[side] = attempt(age, bench, server, YOUNG_ROUNDS)
+            aged[side] = attempt(age, bench, server, max(1, round(writes / KEYS)))
+            server.kill()
     ours, other = bench.sides
-    for row in young[ours]:
+    for row in next((one for one in young.values() if not isinstance(one, str)), [("all figures", "")]):
         name, unit = row
-        bench.add(f"{name}, young", {side: young[side][row] for side in young}, unit)
-        bench.add(f"{name}, aged", {side: aged[side][row] for side in aged}, unit,
-                  limit=round(max(2 * young[ours][row], aged[other][row])))
+        early, late = cells(young, row), cells(aged, row)
+        bench.add(f"{name}, young", early, unit)
+        has_limit = are_numbers(early[ours], late[other])
+        bench.add(f"{name}, aged", late, unit, limit=round(max(2 * early[ours], late[other])) if has_limit else None)

@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.bench.cluster_rows import end
+from tests.bench.failures import Failed, attempt, cells
 from tests.bench.field_rows import put
 from tests.bench.floor import FLOOR
 from tests.bench.kubernetes_rows import FIXED_RATE, KubernetesRows
@@ -64,8 +65,8 @@ class ApiserverRows(KubernetesRows):
     def run(self) -> None:
         if not shutil.which("kube-apiserver"):
             raise SystemExit("bench: kube-apiserver is not on the path")
-        found = {side: self.measure(side) for side in self.bench.binaries}
-        cores = {side: found[side]["cores"] for side in found} | {FLOOR: found[self.bench.sides[0]][FLOOR]}
+        found = {side: attempt(self.measure, side) for side in self.bench.binaries}
+        cores = cells(found, "cores") | cells({FLOOR: found[self.bench.sides[0]]}, FLOOR)
         name = f"kube-apiserver, {RATE} writes/s"
         self.bench.add(f"{name}: CPU of all members", cores, "cores", 0.4, smaller_is_better=True)
         for row, figure, unit, target in (
@@ -74,7 +75,7 @@ class ApiserverRows(KubernetesRows):
                 ("consistent lists of a quiet resource: p50", "list", "ms", 0.1),
                 (f"lists of {len(QUIET_RESOURCES)} resources in a loop: p50", "lists", "ms", None),
                 ("the same: the apiserver's CPU for a list", "list CPU", "ms", 1)):
-            self.bench.add(row, {side: found[side][figure] for side in found}, unit, target, smaller_is_better=True)
+            self.bench.add(row, cells(found, figure), unit, target, smaller_is_better=True)
 
     def measure(self, side: str) -> dict[str, float]:
         cluster, endpoints = self.cluster(side)
@@ -105,7 +106,7 @@ class ApiserverRows(KubernetesRows):
         def write() -> None:
             while not is_over.wait(0.002):
                 if not put(member):
-                    raise SystemExit("bench: a put beside the lists has failed")
+                    raise Failed("a put beside the lists has failed")
 
         with self.connection() as connection, concurrent.futures.ThreadPoolExecutor(1) as pool:
             writer = pool.submit(write)
@@ -158,7 +159,7 @@ class ApiserverRows(KubernetesRows):
                 wait_until(lambda: process.poll() is not None or self.is_ready(), READY_SECONDS, interval=0.2,
                            describe=lambda: f"kube-apiserver is not ready:\n{log.read_text()[-2_000:]}")
                 if process.poll() is not None:
-                    raise SystemExit(f"bench: kube-apiserver has exited:\n{log.read_text()[-2_000:]}")
+                    raise Failed(f"kube-apiserver has exited:\n{log.read_text()[-2_000:]}")
                 yield process.pid
             finally:
                 process.kill()

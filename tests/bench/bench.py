@@ -11,7 +11,7 @@ With --against, ETCD is another build of ours. Then rows have no targets, and th
 
 A round counts only if every call succeeded (grpc-status 0, an answer of the right size), the revision rose by exactly
 the number of puts, and the kernel wrote at least the puts' bytes to disk for this server. Before anything is measured,
-strace shows once that each acknowledged put had its own fdatasync.
+strace shows once that each acknowledged put had its own fdatasync. If a server fails, its cells name the cause.
 """
 
 import contextlib
@@ -33,17 +33,18 @@ from tests.bench.apiserver_rows import ApiserverRows
 from tests.bench.calibration import requests_for
 from tests.bench.cluster_rows import ClusterRows
 from tests.bench.core_rows import CoreRows
+from tests.bench.failures import Failed, attempt, attempt_each, cells, medians
 from tests.bench.field_rows import FieldRows
 from tests.bench.floor import FLOOR, FloorServer
 from tests.bench.kubernetes_rows import KubernetesRows
 from tests.bench.large_value_rows import add_large_value_rows
 from tests.bench.login_rows import add_login_rows
-from tests.bench.noise import Median, verdict
+from tests.bench.noise import verdict
 from tests.bench.process_figures import (bytes_to_disk, children_cpu_seconds, cpu_seconds, megabytes_on_disk,
                                          resident_megabytes)
 from tests.bench.quiet_rows import QuietRows
 from tests.bench.recorder_rows import SIDES, add_recorder_rows
-from tests.bench.store_rows import StoreRows
+from tests.bench.store_rows import AMPLE, StoreRows
 from tests.bench.table import are_numbers, print_head, print_row
 from tests.bench.tls_rows import add_tls_rows
 from tests.integration.servers import Server
@@ -59,10 +60,6 @@ BUSY_CLIENT = 0.8  # A load client that is on a CPU for this share of the time l
 PARTS = {"kubernetes": lambda bench: KubernetesRows(bench).run(), "store": lambda bench: StoreRows(bench).run(),
          "apiserver": lambda bench: ApiserverRows(bench).run(), "field": lambda bench: FieldRows(bench).run(),
          "recorder": add_recorder_rows, "age": add_age_rows}
-
-
-class Invalid(Exception):
-    """Why a round does not count."""
 
 
 class Settings:
@@ -132,6 +129,7 @@ class Bench:
         self.sides = tuple(binaries)
         self.our_sides = [side for side in binaries if side != ETCD]
         self.columns = [f"etcd {version_of(binaries[side])}" if side == ETCD else side for side in binaries]
+        self.third = {None: FLOOR, "apiserver": FLOOR, "store": AMPLE}.get(settings.part, "")  # A further column.
         self.keys_of = {}  # By server, where it is not the settings' number.
         self.load_client = load_client
         self.settings = settings
@@ -173,6 +171,13 @@ class Bench:
                 server.kill()
                 remove_directory(server.directory)
 
+    def filled(self, servers: dict[str, Server], **numbers: int) -> dict[str, Server | str]:
+        """Starts and fills the servers."""
+        def fill(server: Server) -> Server:
+            self.client(server.start(), "fill", **numbers)
+            return server
+        return attempt_each(servers, fill)
+
     def slow_disk(self, seconds: float) -> list[str]:
         """The wrapper of a server whose syncs take so much longer."""
         return [os.path.join(os.path.dirname(self.load_client), "slow_disk"), f"{seconds * 1e6:.0f}"] if seconds else []
@@ -187,6 +192,9 @@ class Bench:
     def has_http_port(self, side: str) -> bool:
         """etcd serves gRPC faster on a port without HTTP. Release 3.4 lacks the flag for that."""
         return self.has_flag(side, "--listen-client-http-urls")
+
+    def has_range_stream(self, side: str) -> bool:
+        return side != ETCD or [*map(int, version_of(self.binaries[side]).split(".")[:2])] >= [3, 7]
 
     def has_flag(self, side: str, flag: str) -> bool:
         usage = subprocess.run([self.binaries[side], "--help"], capture_output=True, text=True, check=False)
@@ -209,10 +217,10 @@ class Bench:
         finally:
             load.kill()
         if load.returncode != 0:
-            raise Invalid(err.strip() or f"the load client ended with {load.returncode}")
+            raise Failed(err.strip() or f"the load client ended with {load.returncode}")
         seen = json.loads(out)
         if seen["errors"]:
-            raise Invalid(f"{seen['errors']} of {seen['done']} calls failed: {seen['first_error']}")
+            raise Failed(f"{seen['errors']} of {seen['done']} calls failed: {seen['first_error']}")
         return seen
 
     def measured(self, server, puts, load):
@@ -223,9 +231,9 @@ class Bench:
         seen = load()
         seen["cpu_us"] = (cpu_seconds(pid) - before[0]) * 1e6 / seen["done"]
         if seen["revisions"] != puts:
-            raise Invalid(f"{puts} puts raised the revision by {seen['revisions']}")
+            raise Failed(f"{puts} puts raised the revision by {seen['revisions']}")
         if bytes_to_disk(pid) - before[1] < puts * VALUE_BYTES:
-            raise Invalid("fewer bytes went to the disk than were put")
+            raise Failed("fewer bytes went to the disk than were put")
         seen["rate"] = seen["done"] / seen["seconds"]
         seen["client_busy"] = (children_cpu_seconds() - before[2]) / (time.monotonic() - before[3])
         return seen
@@ -255,11 +263,11 @@ class Bench:
         counted = re.search(r"(\d+) succeeded, (\d+) failed, (\d+) errored", done.stdout)
         data = re.search(r"\((\d+)\) data$", done.stdout, re.M)
         if not (finished and counted and data) or int(counted[1]) != requests:
-            raise Invalid("h2load: " + (done.stdout + done.stderr)[-300:])
+            raise Failed("h2load: " + (done.stdout + done.stderr)[-300:])
         # A failed call has no message, so the total would be too small.
         least = requests * (5 + 4 + (VALUE_BYTES if kind == "Range" else 0))
         if int(data[1]) < least:
-            raise Invalid(f"h2load got {data[1]} bytes of data, {least} are the least that all answers have")
+            raise Failed(f"h2load got {data[1]} bytes of data, {least} are the least that all answers have")
         seconds = float(finished[1]) * {"us": 1e-6, "ms": 1e-3, "s": 1}[finished[2]]
         return {"done": requests, "seconds": seconds}
 
@@ -286,9 +294,9 @@ class Bench:
             row["met"] = isinstance(values[one], (int, float)) and values[one] <= limit
         elif minimum is not None:
             row["target"] = f">= {minimum:g}"
-            row["met"] = values[one] >= minimum
+            row["met"] = are_numbers(values[one]) and values[one] >= minimum
         self.rows.append(row)
-        print_row(row, self.sides)
+        print_row(row, self.sides, self.third)
 
     def add_rate_and_cpu(self, load: str, found: dict[str, Any], rate: float | None, cpu: float | None) -> None:
         """`rate` and `cpu` are the targets."""
@@ -308,38 +316,32 @@ class Bench:
         return self.settings.only in name
 
     def in_turns(self, sides: Iterable[str], measure: Callable[[str], Any], rounds: int = 0) -> dict[str, list[Any]]:
-        """The results of each side's rounds. The order alternates, so that a drift of the machine favours no side."""
+        """The results of each side's rounds, or their failures. The order alternates, so that a drift of the machine
+        favours no side."""
         found: dict[str, list[Any]] = {side: [] for side in sides}
         for number in range(rounds or self.settings.rounds):
             self.await_quiet()
             for side in sorted(found, reverse=number % 2 == 1):
-                found[side].append(measure(side))
+                found[side].append(attempt(measure, side))
         return found
+
+    def on_servers(self, servers: dict[str, Any], measure: Callable[[Any], Any]) -> dict[str, list[Any]]:
+        """The same, where a server may have failed already."""
+        return self.in_turns(servers, lambda side: one if isinstance(one := servers[side], str) else measure(one))
 
     def rounds(self, name, servers, load, figures):
         """Runs interleaved rounds. `load(server, requests)` runs one. Returns the medians of `figures`, by figure and
         server."""
-        reasons = {}
-        requests = {}
-        for side, server in servers.items():
-            try:
-                requests[side] = requests_for(self.settings.seconds, functools.partial(load, server))
-            except (Invalid, OSError, subprocess.SubprocessError) as reason:
-                reasons[side] = str(reason)
-
-        def measure(side: str) -> dict[str, float] | None:
-            try:
-                return load(servers[side], requests[side])
-            except (Invalid, OSError, subprocess.SubprocessError) as reason:
-                reasons[side] = str(reason)
-                self.rejected.append(f"{name}, {side}: {reason}")
-                return None
-        found = self.in_turns(requests, measure)
-        results = {side: [one for one in found.get(side, []) if one] for side in servers}
-        enough = (self.settings.rounds + 1) // 2
-        return {figure: {side: Median(one[figure] for one in results[side])
-                         if len(results[side]) >= enough else reasons.get(side, "no round counted")
-                         for side in servers} for figure in figures}
+        def calibrate(server: Server) -> Callable[[], Any]:
+            once = functools.partial(load, server)
+            return functools.partial(once, requests_for(self.settings.seconds, once))
+        found = self.on_servers(attempt_each(servers, calibrate), lambda run: run())
+        for side, results in found.items():
+            counted = [one for one in results if not isinstance(one, str)]
+            if len(counted) >= (self.settings.rounds + 1) // 2:
+                self.rejected += [f"{name}, {side}: {one}" for one in results if isinstance(one, str)]
+                found[side] = counted
+        return {figure: medians(found, figure) for figure in figures}
 
     def calls(self, servers, workload, in_flight, writes=False, **numbers):
         def load(server, requests):
@@ -385,10 +387,8 @@ class Bench:
         if not self.wanted("slow_disk"):
             return
         with self.servers(has_floor=True, wrapper=self.slow_disk(0.002)) as servers:
-            for server in servers.values():
-                self.client(server.start(), "fill")
-            self.add_rate_and_cpu("put, 64 in flight, a sync takes 2 ms", self.calls(servers, "put", 64, writes=True),
-                                  3, 0.1)
+            found = self.calls(self.filled(servers), "put", 64, writes=True)
+            self.add_rate_and_cpu("put, 64 in flight, a sync takes 2 ms", found, 3, 0.1)
 
     def stream_rows(self, servers):
         for watchers, streams in (100, 10), (1_000, 10), (1_000, 1_000):
@@ -401,7 +401,7 @@ class Bench:
                     server, "watch", watchers=watchers, streams=streams, connections=10, requests=events,
                     in_flight=64 if watchers == 100 else 16))
                 if seen["done"] != events * watchers:
-                    raise Invalid(f"{seen['done']} events of {events * watchers}")
+                    raise Failed(f"{seen['done']} events of {events * watchers}")
                 return seen | {"batch": seen["done"] / seen["responses"]}
             found = self.rounds(name, servers, load, [*COSTS, "p99_us", "batch"])
             self.add_rate_and_cpu(name + ", events", found, 5, 0.1)
@@ -416,27 +416,26 @@ class Bench:
         """Loads one server at a time with many keys, then restarts them in turns."""
         if not self.wanted("memory"):
             return
-        found = {name: {} for name in ("fresh", "restarted", "seconds", "disk")}
 
-        def restart(side: str) -> float:
-            server = servers[side]
+        def fill(server: Server) -> dict[str, Any]:
+            self.client(server.start(), "fill", keys=self.settings.many_keys, in_flight=8)
+            fresh = resident_megabytes(server.process.pid)
+            server.terminate(seconds=120)
+            return {"server": server, "fresh": fresh, "disk": megabytes_on_disk(server.data_directory)}
+
+        def restart(server: Server) -> dict[str, float]:
             began = time.monotonic()
             server.start(wait=False).wait_ready()
             seconds = time.monotonic() - began
             self.client(server, "range", requests=1, in_flight=1, keys=self.settings.many_keys)
-            found["restarted"][side] = resident_megabytes(server.process.pid)
+            restarted = resident_megabytes(server.process.pid)
             server.terminate(seconds=120)
-            return seconds
+            return {"seconds": seconds, "restarted": restarted}
         with self.servers() as servers:
-            try:
-                for side, server in servers.items():
-                    self.client(server.start(), "fill", keys=self.settings.many_keys, in_flight=8)
-                    found["fresh"][side] = resident_megabytes(server.process.pid)
-                    server.terminate(seconds=120)
-                    found["disk"][side] = megabytes_on_disk(server.data_directory)
-                found["seconds"] = {side: Median(times) for side, times in self.in_turns(servers, restart).items()}
-            except (Invalid, OSError, AssertionError, subprocess.SubprocessError) as reason:
-                found = {name: dict.fromkeys(servers, str(reason)) | values for name, values in found.items()}
+            filled = attempt_each(servers, fill)
+            restarts = self.on_servers(cells(filled, "server"), restart)
+        found = ({name: cells(filled, name) for name in ("fresh", "disk")}
+                 | {name: medians(restarts, name) for name in ("restarted", "seconds")})
         keys = f"{self.settings.many_keys} keys"
         self.add(f"resident memory, {keys}, fresh", found["fresh"], "MiB", 0.5, smaller_is_better=True)
         self.add(f"resident memory, {keys}, restarted", found["restarted"], "MiB", 0.5, smaller_is_better=True)
@@ -462,28 +461,25 @@ class Bench:
     def run(self):
         if not self.settings.smoke:
             os.sync()  # Else the disk would write the build's files during a round.
-        syncs = {side: self.see_fsync(side) for side in self.binaries}
+        syncs = {side: attempt(self.see_fsync, side) for side in self.binaries}
         print(f"{machine()}; {'first in line for a CPU (nice -15)' if first_in_line() else 'at the usual priority'}")
-        print("100 puts, one at a time: " + ", ".join(f"{syncs[side]} syncs by {side}" for side in syncs))
-        print_head(self.columns, has_floor=self.settings.part in (None, "apiserver"))
-        if self.settings.part:
-            PARTS[self.settings.part](self)
-            return
+        print("100 puts, one at a time: " + ", ".join(f"syncs by {side}: {syncs[side]}" for side in syncs))
+        print_head(self.columns, self.third)
+        usual = (Bench.one_member_rows, Bench.slow_disk_rows, add_large_value_rows, add_tls_rows,
+                 lambda bench: CoreRows(bench).run(), add_login_rows, Bench.memory_rows,
+                 lambda bench: ClusterRows(bench).run(), lambda bench: QuietRows(bench).run())
+        for add_rows in [PARTS[self.settings.part]] if self.settings.part else usual:
+            if isinstance(cause := attempt(add_rows, self), str):
+                self.add("the rest of these rows", dict.fromkeys(self.sides, cause), "")
+
+    def one_member_rows(self):
+        def warm(server: Server) -> Server:
+            self.client(server, "put", requests=1, in_flight=1)
+            return server
         with self.servers(has_floor=True) as servers:
-            for server in servers.values():
-                self.client(server.start(), "fill")
-                self.client(server, "put", requests=1, in_flight=1)
-            self.unary_rows(servers)
-            self.stream_rows(servers)
-        self.slow_disk_rows()
-        add_large_value_rows(self)
-        add_tls_rows(self)
-        if self.wanted("cores"):
-            CoreRows(self).run()
-        add_login_rows(self)
-        self.memory_rows()
-        ClusterRows(self).run()
-        QuietRows(self).run()
+            ready = attempt_each(self.filled(servers), warm)
+            self.unary_rows(ready)
+            self.stream_rows(ready)
 
 
 def main():
@@ -516,7 +512,7 @@ def main():
     if settings.smoke:
         # These times are too short to be measured; only their presence is checked.
         missing = [row["metric"] for row in bench.rows
-                   if any(isinstance(row.get(side), str) for side in (*bench.sides, FLOOR))]
+                   if any(isinstance(row.get(side), str) for side in (*bench.sides, bench.third))]
         if missing or not bench.rows or bench.rejected:
             raise SystemExit(f"bench: no figures for {missing}")
 

@@ -4,7 +4,7 @@ import os
 import tempfile
 import time
 
-from tests.bench.noise import Median
+from tests.bench.failures import attempt_each, medians
 from tests.integration.servers import Cluster
 from tests.leftovers import remove_directory
 
@@ -22,14 +22,16 @@ class ClusterRows:
             return
         clusters = {side: self.cluster(side) for side in self.bench.binaries}
         try:
-            for cluster in clusters.values():
-                cluster.__enter__()
-                self.bench.client(cluster.leader(), "fill")
-            self.put_rows({side: cluster.leader() for side, cluster in clusters.items()})
-            self.pause_row(clusters)
+            ready = attempt_each(clusters, self.fill)
+            self.put_rows(attempt_each(ready, Cluster.leader))
+            self.pause_row(ready)
         finally:
             for cluster in clusters.values():
                 end(cluster)
+
+    def fill(self, cluster: Cluster) -> Cluster:
+        self.bench.client(cluster.__enter__().leader(), "fill")
+        return cluster
 
     def put_rows(self, leaders):
         """Puts sent to the leaders. The CPU time is the leader's only."""
@@ -40,12 +42,10 @@ class ClusterRows:
 
     def pause_row(self, clusters):
         """The longest time without a successful answer from a follower, while its leader is killed."""
-        pauses = self.bench.in_turns(clusters, lambda side: self.pause_seconds(clusters[side]))
-        self.bench.add("three members: without service when the leader is killed",
-                       {side: Median(found) for side, found in pauses.items()}, "s", 0.1,
+        pauses = medians(self.bench.on_servers(clusters, self.pause_seconds))
+        self.bench.add("three members: without service when the leader is killed", pauses, "s", 0.1,
                        smaller_is_better=True)
-        self.bench.add("three members: the same, the longest",
-                       {side: max(found) for side, found in pauses.items()}, "s")
+        self.bench.add("three members: the same, the longest", attempt_each(pauses, lambda one: max(one.rounds)), "s")
 
     def pause_seconds(self, cluster):
         leader = cluster.leader()

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 from tests.bench.cluster_rows import end
+from tests.bench.failures import attempt, cells
 from tests.bench.kubernetes_rows import KubernetesRows
 from tests.bench.large_value_rows import VALUE_BYTES
 from tests.bench.process_figures import thread_cpu_seconds
@@ -59,9 +60,12 @@ class CoreRows:
         self.kubernetes = KubernetesRows(bench)
 
     def run(self) -> None:
+        if not self.bench.wanted("cores"):
+            return
         for members, loads in LOADS.items():
             with contextlib.ExitStack() as stack:
-                leaders = {side: stack.enter_context(self.cluster(side, members))[0] for side in self.bench.sides}
+                leaders = cells({side: attempt(stack.enter_context, self.cluster(side, members))
+                                 for side in self.bench.sides}, 0)
                 for load in loads:
                     self.add(load, self.bench.rounds(load.name, leaders, functools.partial(self.measure, load),
                                                      ["cpu_us", "loop_us", "serial_us"]))

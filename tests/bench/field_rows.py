@@ -16,7 +16,7 @@ from typing import Any
 
 from tests.bench.backlog_rows import BacklogRows
 from tests.bench.cluster_rows import ClusterRows, end
-from tests.bench.noise import Median
+from tests.bench.failures import attempt, medians
 from tests.bench.slow_client_rows import SlowClientRows
 from tests.integration.authority import Authority
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
@@ -68,11 +68,10 @@ class FieldRows:
             if not self.bench.wanted(name):
                 continue
             found = self.bench.in_turns(self.bench.sides, measure, count)
-            self.bench.add(name, {side: Median(found[side]) for side in found}, unit, 1,
-                           smaller_is_better=unit != "%")
+            self.bench.add(name, medians(found), unit, 1, smaller_is_better=unit != "%")
         pods = self.pods if self.smoke else 10**9 // POD_BYTES
         if self.bench.wanted(name := f"a wiped member with {pods * POD_BYTES // 10**6} MB: start to full strength"):
-            self.bench.add(name, {side: self.rejoin(pods, side) for side in self.bench.sides}, "s")
+            self.bench.add(name, {side: attempt(self.rejoin, pods, side) for side in self.bench.sides}, "s")
         BacklogRows(self.bench).run()
         SlowClientRows(self.bench).run()
 
@@ -91,9 +90,6 @@ class FieldRows:
         server = self.bench.server(side, **more)
         try:
             yield server
-        except SystemExit:
-            print(f"the log of {side}, {server.name}:\n{server.log()[-2_000:]}")
-            raise
         finally:
             server.kill()
             remove_directory(server.directory)

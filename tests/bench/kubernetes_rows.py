@@ -12,14 +12,13 @@ from typing import Any
 
 from tests.bench.calibration import highest_rate
 from tests.bench.cluster_rows import end
-from tests.bench.noise import Median
+from tests.bench.failures import Failed, attempt, cells, medians
 from tests.bench.process_figures import bytes_to_device, cpu_seconds, megabytes_on_disk
 from tests.integration.authority import Authority
 from tests.integration.servers import HOST, Cluster, free_ports
 
 FIXED_RATE = 650  # Writes a second of a cluster of 5,000 nodes.
 P99_MAX_MS = 100
-FAILED = "a call failed"
 OnBegin = Callable[[], None] | None  # It is called when all apiservers are connected and watch.
 # The name, the unit, and the largest ratio to etcd that meets the target.
 ROWS = (
@@ -66,18 +65,14 @@ class KubernetesRows:
             found = self.bench.in_turns(self.bench.sides, functools.partial(self.under_condition, rate, delay),
                                         min(3, self.bench.settings.rounds))
             for name, unit, most in (("writes: p50", "ms", 1), ("CPU of all members", "cores", target)):
-                medians = {side: Median(one[name] for one in rounds if one) if any(rounds) else FAILED
-                           for side, rounds in found.items()}
-                self.bench.add(f"{title}: {name}", medians, unit, most, smaller_is_better=True)
+                self.bench.add(f"{title}: {name}", medians(found, name), unit, most, smaller_is_better=True)
 
     def add_main_rows(self) -> None:
-        found = {side: self.measure(side) for side in self.bench.binaries}
+        found = {side: attempt(self.measure, side) for side in self.bench.binaries}
         for name, unit, target in ROWS:
-            self.bench.add(f"{FIXED_RATE} writes/s: {name}", {side: found[side].get(name, FAILED) for side in found},
-                           unit, target, smaller_is_better=True)
+            self.bench.add(f"{FIXED_RATE} writes/s: {name}", cells(found, name), unit, target, smaller_is_better=True)
         if not self.bench.settings.smoke:
-            rates = {side: found[side]["rate"] for side in found}
-            self.bench.add(f"highest rate with p99 under {P99_MAX_MS} ms", rates, "/s", 4)
+            self.bench.add(f"highest rate with p99 under {P99_MAX_MS} ms", cells(found, "rate"), "/s", 4)
 
     @contextlib.contextmanager
     def filled_cluster(self, side: str, delay: float = 0) -> Iterator[tuple[Cluster, str]]:
@@ -96,15 +91,17 @@ class KubernetesRows:
         with self.filled_cluster(side, delay) as (cluster, endpoints):
             return self.at_fixed_rate(cluster, endpoints, rate=rate)
 
-    def measure(self, side: str) -> dict[str, float]:
+    def measure(self, side: str) -> dict[str, Any]:
+        figures: dict[str, Any] = {}
         with self.filled_cluster(side) as (cluster, endpoints):
-            self.say(f"{side}: {FIXED_RATE} writes a second for {self.fixed_seconds} s")
-            figures = self.at_fixed_rate(cluster, endpoints)
-            self.say(f"{side}: the same as Kubernetes 1.38")
-            figures |= {f"as 1.38: {name}": one for name, one in self.at_fixed_rate(cluster, endpoints, 38).items()}
-            figures["list of all pods"] = self.succeeding(endpoints, "list")["lists"]["p50"]
+            for prefix, minor in (("", 34), ("as 1.38: ", 38)):
+                self.say(f"{side}: {prefix}{FIXED_RATE} writes a second for {self.fixed_seconds} s")
+                found = attempt(self.at_fixed_rate, cluster, endpoints, minor)
+                figures |= ({name: found for name, *_ in ROWS if name.startswith(prefix)} if isinstance(found, str)
+                            else {prefix + name: one for name, one in found.items()})
+            figures["list of all pods"] = attempt(lambda: self.succeeding(endpoints, "list")["lists"]["p50"])
             if not self.bench.settings.smoke:
-                figures["rate"] = self.highest_rate(side, endpoints)
+                figures["rate"] = attempt(self.highest_rate, side, endpoints)
             return figures
 
     def cluster(self, side: str, members: int = 3) -> tuple[Cluster, str]:
@@ -138,7 +135,7 @@ class KubernetesRows:
     def succeeding(self, endpoints: str, phase: str, on_begin: OnBegin = None, /, **numbers: int) -> dict[str, Any]:
         seen = self.load(endpoints, phase, on_begin, **numbers)
         if seen["errors"]:
-            raise SystemExit(f"bench: {phase} failed: {seen['first_error']}")
+            raise Failed(f"{phase}: {seen['first_error']}")
         return seen
 
     def at_fixed_rate(self, cluster: Cluster, endpoints: str, minor: int = 34,
@@ -151,11 +148,8 @@ class KubernetesRows:
             before.extend((sum(map(cpu_seconds, pids)), bytes_to_device(self.bench.scratch, pids)))
 
         # Only a trial of a rate gives up when it is far behind.
-        seen = self.load(endpoints, "run", begin, rate=rate, milliseconds=int(self.fixed_seconds * 1000),
-                         lag_ms=600_000, minor=minor)
-        if seen["errors"]:
-            self.bench.rejected.append(f"{rate} writes/s, {members[0].binary}: {seen['first_error']}")
-            return {}
+        seen = self.succeeding(endpoints, "run", begin, rate=rate, milliseconds=int(self.fixed_seconds * 1000),
+                               lag_ms=600_000, minor=minor)
         figures = {f"{name}: {percentile}": milliseconds
                    for name, kind in (("writes", "writes"), ("events", "events"), ("pages of 500 pods", "lists"),
                                       ("consistent gets", "gets"))

@@ -10,6 +10,7 @@ if part != 'all'
   subdir_done()
 endif
 test('bench rounds', python_test, args: files('calibration_test.py'), suite: 'unit')
+test('bench failures', python_test, args: files('failures_test.py'), suite: 'unit')
 test('bench noise', python_test, args: files('noise_test.py'), suite: 'unit')
 test('training', python_test, suite: 'slow', timeout: 120,
   depends: [metastore, load_client, kubernetes_client, floor_server],

@@ -7,8 +7,8 @@ import re
 import resource
 import threading
 import time
+from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
 
 def cpu_seconds(pid: int) -> float:
@@ -80,31 +80,31 @@ def megabytes_on_disk(directory: str, has_recorder: bool = True) -> float:
     return sum(blocks.values()) * 512 / 2**20
 
 
-class AnonymousPeak:
-    """Looks at a server's anonymous memory every 50 ms, also across its restarts."""
+class Peak:
+    """Looks at a figure of a server every 50 ms, also across its restarts."""
 
-    def __init__(self, server: Any) -> None:
-        self.server = server
-        self.most = self.recent = 0
+    def __init__(self, measure: Callable[[], float]) -> None:
+        self.measure = measure
+        self.most = self.recent = 0.0
         self.is_over = threading.Event()
         self.thread = threading.Thread(target=self.look)
 
     def look(self) -> None:
         while True:
             try:
-                self.recent = max(self.recent, self.server.resident("RssAnon"))
+                self.recent = max(self.recent, self.measure())
                 self.most = max(self.most, self.recent)
             except (OSError, StopIteration):  # It is not running.
                 pass
             if self.is_over.wait(0.05):
                 return
 
-    def take(self) -> int:
+    def take(self) -> float:
         """The most since the last call."""
         recent, self.recent = self.recent, 0
         return recent
 
-    def __enter__(self) -> "AnonymousPeak":
+    def __enter__(self) -> "Peak":
         self.thread.start()
         return self
 

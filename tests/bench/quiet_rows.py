@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import Any
 
 from tests.bench.cluster_rows import ClusterRows, end
+from tests.bench.failures import attempt, attempt_each, cells, medians
 from tests.bench.floor import FLOOR
-from tests.bench.noise import Median
 from tests.bench.process_figures import context_switches, cpu_seconds
 from tests.integration.servers import Server
 
@@ -35,25 +35,26 @@ class QuietRows:
             floor = stack.enter_context(self.bench.server(FLOOR))
             # Each of three members must receive, sync and acknowledge a put, so the floor counts three times.
             self.pids[FLOOR] = [floor.process.pid] * 3
-            leaders, followers = {FLOOR: floor}, {}
-            for side in self.bench.sides:
-                cluster = ClusterRows(self.bench).cluster(side)
-                stack.callback(end, cluster)
-                leaders[side] = cluster.__enter__().leader()
-                followers[side] = next(member for member in cluster.members if member is not leaders[side])
-                self.pids[side] = [member.process.pid for member in cluster.members]
-            self.add_rows("at a follower", followers)
+            members = {side: attempt(self.start, side, stack) for side in self.bench.sides}
+            leaders = {FLOOR: (FLOOR, floor)} | cells(members, "leader")
+            self.add_rows("at a follower", cells(members, "follower"))
             self.add_rows("at the leader", leaders)
             # Many systems let only root attach strace to a running process.
             if os.geteuid() == 0:
                 self.bench.add("quiet cluster: put at the leader: system calls",
-                               {side: self.system_calls(side, leaders[side]) for side in leaders}, "")
+                               attempt_each(leaders, lambda one: self.system_calls(*one)), "")
 
-    def add_rows(self, place: str, targets: dict[str, Server]) -> None:
-        found = self.bench.in_turns(targets, lambda side: self.costs(side, targets[side]))
+    def start(self, side: str, stack: contextlib.ExitStack) -> dict[str, tuple[str, Server]]:
+        cluster = ClusterRows(self.bench).cluster(side)
+        stack.callback(end, cluster)
+        leader = cluster.__enter__().leader()
+        self.pids[side] = [member.process.pid for member in cluster.members]
+        return {"leader": (side, leader), "follower": (side, next(one for one in cluster.members if one is not leader))}
+
+    def add_rows(self, place: str, targets: dict[str, Any]) -> None:
+        found = self.bench.on_servers(targets, lambda one: self.costs(*one))
         for figure, unit in ROWS:
-            self.bench.add(f"quiet cluster: put {place}: {figure}",
-                           {side: Median(one[figure] for one in found[side]) for side in found}, unit)
+            self.bench.add(f"quiet cluster: put {place}: {figure}", medians(found, figure), unit)
 
     def costs(self, side: str, target: Server) -> dict[str, float]:
         before = counts(self.pids[side])

@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from tests.bench.noise import Median
+from tests.bench.failures import medians
 from tests.integration.frames import Connection, exchange, field, prefixed
 from tests.integration.http_client import b64
 from tests.integration.servers import HOST, Server
@@ -77,11 +77,7 @@ class SlowClientRows:
             return
         found = self.bench.in_turns(self.bench.sides, functools.partial(self.measure, count, megabits, start, calls))
         for ending in calls:
-            cells = {}
-            for side, rounds in found.items():
-                causes = [one[ending] for one in rounds if isinstance(one[ending], str)]
-                cells[side] = causes[0] if causes else Median(one[ending] for one in rounds)
-            self.bench.add(f"{name}: {ending}", cells, "ms", 1, smaller_is_better=True)
+            self.bench.add(f"{name}: {ending}", medians(found, ending), "ms", 1, smaller_is_better=True)
 
     def measure(self, count: int, megabits: int, start: Neighbours, calls: Calls, side: str) -> dict[str, float | str]:
         with contextlib.ExitStack() as stack:

@@ -1,52 +1,56 @@
-"""The benchmark's rows for a store that is larger than memory: one member under Kubernetes' load, through a restart, a
-backup, a joining member, a compaction and a defragmentation. One product runs after the other."""
+"""The benchmark's rows for a store that is larger than memory: one member under Kubernetes' load, through a crash, a
+hash, a backup, a joining member, a compaction, a defragmentation and a restore. One product runs after the other. etcd
+runs a second time without the cap on its memory, because its operator would give it as much as its file takes."""
 
 import contextlib
+import functools
 import json
 import os
 import re
+import shutil
+import signal
 import subprocess
 import time
 import urllib.request
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from tests.bench.failures import Failed, attempt
 from tests.bench.kubernetes_rows import FIXED_RATE
-from tests.bench.process_figures import AnonymousPeak, bytes_to_device, cpu_seconds, megabytes_on_disk
-from tests.cgroup import memory_cgroup
+from tests.bench.process_figures import Peak, bytes_to_device, cpu_seconds, megabytes_on_disk
+from tests.bench.table import are_numbers
+from tests.cgroup import Cgroup, memory_cgroup
 from tests.integration.servers import Server, etcdctl
-from tests.leftovers import temporary_directory
+from tests.leftovers import remove_directory, temporary_directory
 from tests.waiting import wait_until
 
 POD_BYTES = 15_000
-CACHE_SHARE = 16  # The store's size divided by --value-cache-bytes.
-CAP_SHARE = 4  # The store's size divided by the memory of a member, with its page cache.
-CAP_BYTES_MIN = 2 << 30
+CAP_BYTES = 2 << 30  # The memory of a member, with its page cache.
+AMPLE = "no cap"
+KILLED = "killed for lack of memory"
 PATIENCE_SECONDS = 3_600
 NEVER_MS = 1_000 * PATIENCE_SECONDS
 EVENTS = ("a backup", "a joining member", "a compaction", "a defragmentation")
-# The name, the unit, and the largest ratio to etcd that meets the target.
-ROWS = (
-    ("writing the store", "s", 1),
-    *((name, "ms", 1) for name in ("writes: p50", "writes: p99", "writes: p99.9", "events: p50", "events: p99",
-                                   "pages of 500 pods: p50")),
-    ("CPU", "cores", 1),
-    ("bytes written for a byte of values", "", 1),
-    ("list of all pods", "s", 1),
-    ("disk without the recorder", "MiB", 1),
-    ("disk for the recorder", "MiB", None),
-    ("restart to first answer", "s", 1),
-    *((event, "s", 1) for event in EVENTS),
-    *((f"writes: p99.9 beside {event}", "ms", 1) for event in EVENTS),
-    ("disk at the end", "MiB", 1),
-    ("anonymous memory, the most", "MiB", None),
-    ("anonymous memory of the joining member, the most", "MiB", None),
-    ("anonymous memory at the end", "MiB", None),
-)
-
-
-class Failed(Exception):
-    """Why a step has no figure."""
+# By the step that measures them: the name, the unit, and the largest ratio to etcd that meets the target.
+ROWS: dict[str, tuple[tuple[str, str, int | None], ...]] = {
+    "writing the store": (("writing the store", "s", 1),),
+    "the load alone": (
+        *((name, "ms", 1) for name in ("writes: p50", "writes: p99", "writes: p99.9", "events: p50", "events: p99",
+                                       "pages of 500 pods: p50")),
+        ("CPU", "cores", 1),
+        ("bytes written for a byte of values", "", 1),
+        ("disk without the recorder", "MiB", 1),
+        ("disk for the recorder", "MiB", None)),
+    "list of all pods": (("list of all pods", "s", 1),),
+    "a crash": (("restart after a kill, to the first answer", "s", 1),),
+    "hashkv": (("hashkv", "s", 1),),
+    **{event: ((event, "s", 1), (f"writes: p99.9 beside {event}", "ms", 1),
+               *([("anonymous memory of the joining member, the most", "MiB", None)] if event == EVENTS[1] else []))
+       for event in EVENTS},
+    "the end": (("disk at the end", "MiB", 1), ("anonymous memory at the end", "MiB", None)),
+    "a restore": (("restore of the compacted store", "s", 1), ("the same, to the first answer", "s", 1)),
+    "peaks": (("anonymous memory, the most", "MiB", None), ("the log on disk, the most", "MiB", None)),
+}
 
 
 class StoreRows:
@@ -58,57 +62,97 @@ class StoreRows:
         self.sizes = {"pods": self.bytes // 2 // POD_BYTES, "compact_ms": NEVER_MS, "lag_ms": NEVER_MS,
                       "rate": FIXED_RATE, **({"nodes": 50, "types": 4, "list_ms": 200} if settings.smoke else {})}
         self.seconds = 0.5 if settings.smoke else 20
-        self.figures: dict[str, float | str] = {}
+        self.figures: dict[str, Any] = {}
         self.peer_disk: str | None = settings.values.get("peer-disk")
-        # The files of all members stay until a product's last step, because removing them would disturb the load.
+        self.side = ""  # The one that runs.
+        self.groups: list[Cgroup] = []
+        # The files of a member stay until its step is over, because removing them would disturb the load.
         self.directories = contextlib.ExitStack()
 
+    @property
+    def is_ours(self) -> bool:
+        return self.side in self.bench.our_sides
+
     def run(self) -> None:
-        found = {side: self.measure(side) for side in self.bench.binaries}
-        for name, unit, target in ROWS:
-            self.bench.add(f"{self.bytes / 2**30:.3g} GiB: {name}", {side: found[side][name] for side in found}, unit,
-                           target, smaller_is_better=True)
+        sides = (*self.bench.sides, AMPLE)
+        found: dict[str, Any] = {side: self.measure(side) if self.bench.wanted(side) else {} for side in sides}
+        for name, unit, target in (row for rows in ROWS.values() for row in rows):
+            self.bench.add(f"{self.bytes / 2**30:.3g} GiB: {name}", {side: found[side].get(name) for side in found},
+                           unit, target, smaller_is_better=True)
         for event in EVENTS:
-            pairs = {side: (found[side][f"writes: p99.9 beside {event}"], found[side]["writes: p99.9"])
+            pairs = {side: (found[side].get(f"writes: p99.9 beside {event}"), found[side].get("writes: p99.9"))
                      for side in found}
             self.bench.add(f"p99.9 beside {event}, against that without",
-                           {side: beside if isinstance(beside, str) else beside / float(alone)
+                           {side: beside / alone if are_numbers(beside, alone) else None
                             for side, (beside, alone) in pairs.items()}, "times", limit=2)
 
-    def measure(self, side: str) -> dict[str, float | str]:
-        self.figures = {}
-        with self.directories, self.member(side, "m1") as member:
-            member.start()
-            with AnonymousPeak(member) as peak:
-                for name, step in (("writing the store", self.fill), ("the load alone", self.run_alone),
-                                   ("list of all pods", self.list), ("restart", self.restart),
-                                   *zip(EVENTS, (self.back_up, lambda one: self.join(side, one), self.compact,
-                                                 self.defragment), strict=True)):
-                    self.beside(name, step, member) if name in EVENTS else step(member)
-                    print(f"  {side}: {name}: done, with {peak.take() / 2**20:.0f} MiB of anonymous memory", flush=True)
-                self.figures["anonymous memory, the most"] = peak.most / 2**20
-            self.figures["anonymous memory at the end"] = member.resident("RssAnon") / 2**20
-            self.figures["disk at the end"] = megabytes_on_disk(member.data_directory)
-        # The other product may take an hour, or fail.
-        print(f"  {side}: {json.dumps({name: self.figures[name] for name, *_ in ROWS})}", flush=True)
+    def measure(self, side: str) -> dict[str, Any]:
+        self.side, self.figures = side, {}
+        events = zip(EVENTS, (self.back_up, self.join, self.compact, self.defragment), strict=True)
+        steps: dict[str, Callable[[Server], None]] = {
+            "writing the store": self.fill, "the load alone": self.run_alone, "list of all pods": self.list,
+            "a crash": self.restart, "hashkv": self.hash_keys,
+            **{event: functools.partial(self.beside, event, step) for event, step in events},
+            "the end": self.note_end, "a restore": self.restore}
+        with temporary_directory(dir=self.bench.scratch) as parent, self.member("m1", parent) as member:
+            wal = os.path.join(member.data_directory, "member", "wal")
+            with (Peak(lambda: member.resident("RssAnon") / 2**20 if member.process else 0) as memory,
+                  Peak(lambda: megabytes_on_disk(wal, has_recorder=False)) as log):
+                for name, step in steps.items():
+                    outcome = self.take(name, step, member)
+                    print(f"  {side}: {name}: {outcome}, with {memory.take():.0f} MiB of anonymous memory and "
+                          f"{log.take():.0f} MiB of log", flush=True)
+            self.figures |= {"anonymous memory, the most": memory.most, "the log on disk, the most": log.most}
+        # The other product may take an hour.
+        print(f"  {side}: {json.dumps(self.figures)}", flush=True)
         return self.figures
 
+    def take(self, name: str, step: Callable[[Server], None], member: Server) -> str:
+        """A member that has died is started again for the next step."""
+        def run() -> None:
+            if not are_numbers(self.figures.get("writing the store", 0)):
+                raise Failed("the store was not written")
+            if not member.process or member.process.poll() is not None:
+                member.start(wait=False).wait_ready(seconds=PATIENCE_SECONDS)
+            self.await_idle_disk()
+            with self.directories:
+                step(member)
+        kills = self.kills()
+        if (cause := attempt(run)) is None:
+            return "done"
+        cause = KILLED if self.kills() > kills else cause
+        for row, *_ in ROWS[name]:
+            self.figures.setdefault(row, cause)
+        return cause
+
+    def await_idle_disk(self) -> None:
+        """A disk may stall for a while after large files were written or removed."""
+        if self.bench.settings.smoke:
+            return
+        os.sync()
+        quiet_since = began = time.monotonic()
+        while (now := time.monotonic()) < min(quiet_since + 2, began + 60):
+            self.bench.await_quiet()
+            quiet_since = time.monotonic() if time.monotonic() > now + 0.1 else quiet_since
+
+    def kills(self) -> int:
+        return sum(group.kills() for group in self.groups)
+
     @contextlib.contextmanager
-    def member(self, side: str, name: str, disk: str | None = None) -> Iterator[Server]:
-        flags = [f"--quota-backend-bytes={4 * self.bytes + 2**30}"]
-        if side == self.bench.sides[0]:
-            flags.append(f"--value-cache-bytes={min(self.bytes // CACHE_SHARE, 512 << 20)}")
-        parent = self.directories.enter_context(temporary_directory(dir=disk or self.bench.scratch))
-        # Another disk may be in memory, and its files would count against the cap.
-        with memory_cgroup(max(self.bytes // CAP_SHARE, CAP_BYTES_MIN) + (2 * self.bytes if disk else 0)) as group:
-            wrapper = group.wrapper if group else []
-            if not wrapper and name == "m1":
+    def member(self, name: str, parent: str, cap_bytes: int = CAP_BYTES) -> Iterator[Server]:
+        side = self.bench.sides[0 if self.is_ours else 1]
+        with contextlib.nullcontext() if self.side == AMPLE else memory_cgroup(cap_bytes) as group:
+            if not group and self.side != AMPLE and name == "m1":
                 print(f"  {side}: no cgroup caps the page cache", flush=True)
-            member = self.bench.server(side, parent, arguments=flags, name=name, wrapper=wrapper)
+            member = self.bench.server(side, parent, arguments=[f"--quota-backend-bytes={4 * self.bytes + 2**30}"],
+                                       name=name, wrapper=group.wrapper if group else [])
+            self.groups += [group] if group else []
             try:
                 yield member
             finally:
                 member.kill()
+                if group:
+                    self.groups.remove(group)
 
     def load(self, member: Server, phase: str, **numbers: int) -> subprocess.Popen[str]:
         words = [f"{name}={number}" for name, number in {**self.sizes, **numbers}.items()]
@@ -159,10 +203,20 @@ class StoreRows:
         self.figures["list of all pods"] = self.seen_by(self.load(member, "list"))["lists"]["p50"] / 1e3
 
     def restart(self, member: Server) -> None:
-        member.terminate(seconds=PATIENCE_SECONDS)
+        member.kill()
+        logged = len(member.log())
         began = time.monotonic()
         member.start(wait=False).wait_ready(seconds=PATIENCE_SECONDS)
-        self.figures["restart to first answer"] = time.monotonic() - began
+        self.figures["restart after a kill, to the first answer"] = time.monotonic() - began
+        # MetaStore checks all values after its start, which would slow the next step.
+        if self.is_ours and not self.bench.settings.smoke:
+            wait_until(lambda: "checked all values on disk" in member.log()[logged:], PATIENCE_SECONDS, interval=0.5)
+            print(f"  {self.side}: has checked its values after {time.monotonic() - began:.0f} s", flush=True)
+
+    def hash_keys(self, member: Server) -> None:
+        began = time.monotonic()
+        self.control(member, "endpoint", "hashkv")
+        self.figures["hashkv"] = time.monotonic() - began
 
     def beside(self, event: str, step: Callable[[Server], None], member: Server) -> None:
         """Runs the load during the step, and for at least as long as it ran alone."""
@@ -177,10 +231,7 @@ class StoreRows:
             time.sleep(max(0, began + self.seconds - time.monotonic()))
         finally:
             load.terminate()
-        try:
-            self.figures[f"writes: p99.9 beside {event}"] = self.seen_by(load)["writes"]["p99.9"]
-        except Failed as reason:
-            self.figures[f"writes: p99.9 beside {event}"] = str(reason)
+        self.figures[f"writes: p99.9 beside {event}"] = self.seen_by(load)["writes"]["p99.9"]
 
     def back_up(self, member: Server) -> None:
         """The file would go to another machine, so it is only counted."""
@@ -191,8 +242,10 @@ class StoreRows:
             if int(call.communicate(bytes(5))[0]) < self.bytes * 0.9:
                 raise Failed("the backup is too short")
 
-    def join(self, side: str, member: Server) -> None:
-        with self.member(side, "m2", self.peer_disk) as learner:
+    def join(self, member: Server) -> None:
+        parent = self.directories.enter_context(temporary_directory(dir=self.peer_disk or self.bench.scratch))
+        # Another disk may be in memory, and its files would count against the cap.
+        with self.member("m2", parent, CAP_BYTES + (2 * self.bytes if self.peer_disk else 0)) as learner:
             added = self.control(member, "member", "add", learner.name, "--learner", f"--peer-urls={learner.peer_url}",
                                  "-w", "json")
             learner.initial_cluster += "," + member.initial_cluster
@@ -202,15 +255,19 @@ class StoreRows:
                 learner.wrapper = [*learner.wrapper, "chrt", "--idle", "0"]
             learner.arguments.append("--initial-cluster-state=existing")
             revision = self.status(member)["header"]["revision"]
-            with AnonymousPeak(learner.start(wait=False)) as peak:
-                wait_until(lambda: self.has_reached(learner, revision), 86_400, interval=0.2)
-                self.figures["anonymous memory of the joining member, the most"] = peak.most / 2**20
-            self.control(member, "member", "remove", f"{json.loads(added)['member']['ID']:x}")
+            learner.start(wait=False)
+            try:
+                with Peak(lambda: learner.resident("RssAnon") / 2**20) as peak:
+                    wait_until(lambda: self.has_reached(learner, revision), PATIENCE_SECONDS, interval=0.2)
+            finally:
+                self.control(member, "member", "remove", f"{json.loads(added)['member']['ID']:x}")
+            self.figures["anonymous memory of the joining member, the most"] = peak.most
 
     def has_reached(self, learner: Server, revision: int) -> bool:
         assert learner.process
         if learner.process.poll() is not None:
-            raise Failed(learner.log()[-2_000:])
+            is_killed = learner.process.returncode == -signal.SIGKILL
+            raise Failed(KILLED if is_killed else f"the joining member has exited:\n{learner.log()}")
         # Starting etcdctl five times a second would delay the load.
         url = f"http://{learner.endpoint}/metrics"
         with contextlib.suppress(OSError), urllib.request.urlopen(url, timeout=2) as page:
@@ -224,3 +281,27 @@ class StoreRows:
 
     def defragment(self, member: Server) -> None:
         self.control(member, "defrag")
+
+    def note_end(self, member: Server) -> None:
+        self.figures["anonymous memory at the end"] = member.resident("RssAnon") / 2**20
+        self.figures["disk at the end"] = megabytes_on_disk(member.data_directory)
+
+    def restore(self, member: Server) -> None:
+        """From a file that is not in the page cache, and within the member's cap."""
+        file = os.path.join(member.directory, "backup")
+        self.control(member, "snapshot", "save", file)
+        member.kill()
+        remove_directory(member.data_directory)
+        self.await_idle_disk()
+        with open(file, "rb") as saved:
+            os.posix_fadvise(saved.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        etcdutl = shutil.which("etcdutl", path=os.path.dirname(member.binary)) or shutil.which("etcdutl")
+        flags = [flag for flag in member.command() if flag.startswith(("--name=", "--data-dir=", "--initial-"))]
+        began = time.monotonic()
+        done = subprocess.run([*member.wrapper, member.binary if self.is_ours else etcdutl or "etcdctl", "snapshot",
+                               "restore", file, *flags], capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            raise Failed(f"the restore ends with {done.returncode}:\n{done.stderr}")
+        self.figures["restore of the compacted store"] = time.monotonic() - began
+        member.start(wait=False).wait_ready(seconds=PATIENCE_SECONDS)
+        self.figures["the same, to the first answer"] = time.monotonic() - began

@@ -20,8 +20,8 @@ def add_tls_rows(bench: Any) -> None:
                 bench.listen_with_tls(server, encrypted, is_apart)
                 server.arguments += [f"--cert-file={certificate}", f"--key-file={key}"]
                 bench.encrypted[server] = encrypted
-                bench.client(server.start(), "fill")
+            ready = bench.filled(servers)
             for workload, what in (("put", "put"), ("range", "linearizable range")):
                 bench.add_rate_and_cpu(f"{what} over TLS, HTTP on {'another' if is_apart else 'the same'} port",
-                                       bench.calls(servers, workload, 64, writes=workload == "put"),
+                                       bench.calls(ready, workload, 64, writes=workload == "put"),
                                        *((5, 0.08) if is_apart else (None, None)))
