@@ -119,18 +119,21 @@ class Measuring final : public port::RowVisitor {
   port::RowVisitor* const visitor_;
 };
 
-/// Passes the rows of a table on. Once a row has waited for the disk, it asks for the next leaves ahead.
+/// Passes the rows of a table on. Once a row has waited for the disk, it asks for the next leaves ahead. It always asks
+/// for the next values, if they are read.
 class ReadingAhead final : public port::RowVisitor {
  public:
-  ReadingAhead(const Environment& environment, const Transaction& transaction, Table table, port::RowVisitor& visitor)
-      : environment_(environment), transaction_(transaction), table_(table), visitor_(visitor) {}
+  ReadingAhead(const Opened& file, const Transaction& transaction, Table table, ValuesAhead& values,
+               port::RowVisitor& visitor)
+      : file_(file), transaction_(transaction), table_(table), values_(values), visitor_(visitor) {}
 
   StorageStatus row(BytesView key, BytesView value) override {
+    if (table_ == Table::records && !wants_outlines()) values_.follow(file_, transaction_, key);
     if (next_key_.empty() ? probe_.has_waited() : key >= next_key_) {
       constexpr std::size_t leaves_at_once = 256;
-      const ItemSpan rest{std::string(key), std::string(row_key_bytes_max, '\xff')};
-      Leaves leaves = find_leaves(environment_, transaction_, table_name(table_), {&rest, 1}, leaves_at_once);
-      read_ahead(environment_, std::move(leaves.pages));
+      const ItemSpan rest = span_from(key);
+      Leaves leaves = find_leaves(*file_.environment, transaction_, table_name(table_), {&rest, 1}, leaves_at_once);
+      read_ahead(*file_.environment, std::move(leaves.pages));
       next_key_ = std::move(leaves.next_key);
     }
     return visitor_.row(key, value);
@@ -140,9 +143,10 @@ class ReadingAhead final : public port::RowVisitor {
   bool wants_outlines() const override { return visitor_.wants_outlines(); }
 
  private:
-  const Environment& environment_;
+  const Opened& file_;
   const Transaction& transaction_;
   const Table table_;
+  ValuesAhead& values_;
   port::RowVisitor& visitor_;
   FaultProbe probe_;
   std::string next_key_;
@@ -188,7 +192,7 @@ class EngineLmdb final : public port::Engine {
     const StorageResult<Summary> summary = rows(opened.value(), transaction).format();
     if (!summary) return summary.error();
     summary_ = summary.value();
-    records_bytes_.reset();
+    on_changed();
     return readers_.open(path_, map_bytes_);
   }
 
@@ -319,16 +323,17 @@ class EngineLmdb final : public port::Engine {
   };
 
   StorageStatus read_rows(Table table, port::RowVisitor& visitor) {
-    // Outlines lie scattered among their values, which the kernel would read along with them.
-    const bool is_scattered = summary_.has_outlines && visitor.wants_outlines();
+    // The kernel would read what lies around each page.
+    const bool is_scattered = summary_.has_outlines;
     const StorageResult<Opened> opened = open(is_scattered ? MDB_NORDAHEAD : 0);
     if (!opened) return opened.error();
     if (const StorageStatus status = check_unchanged(opened.value()); !status) return status;
     Transaction transaction;
-    const int code = transaction.begin(*opened.value().environment, MDB_RDONLY);
+    int code = transaction.begin(*opened.value().environment, MDB_RDONLY);
+    if (code == 0) code = opened.value().environment->find_pages(transaction);
     if (code != 0) return failed("read", path_, code);
     Summary found;
-    ReadingAhead ahead(*opened.value().environment, transaction, table, visitor);
+    ReadingAhead ahead(opened.value(), transaction, table, values_ahead_, visitor);
     return rows(opened.value(), transaction).read(table, found, summary_, is_scattered ? ahead : visitor);
   }
 
@@ -469,6 +474,11 @@ class EngineLmdb final : public port::Engine {
     return opened;
   }
 
+  void on_changed() {
+    records_bytes_.reset();
+    values_ahead_ = {};
+  }
+
   Rows rows(const Opened& opened, const Transaction& transaction) const {
     return Rows(*opened.environment, transaction, opened.handles);
   }
@@ -502,7 +512,7 @@ class EngineLmdb final : public port::Engine {
       const StorageResult<Opened> opened = open(MDB_WRITEMAP | MDB_NORDAHEAD, room);
       if (!opened) return opened.error();
       if (const StorageStatus status = check_unchanged(opened.value()); !status) return status.error();
-      records_bytes_.reset();
+      on_changed();
       Writer writer(opened.value(), summary_);
       code = writer.write(checkpoint.rows.view(), checkpoint.messages);
       if (code == 0) summary_ = writer.summary();
@@ -523,10 +533,12 @@ class EngineLmdb final : public port::Engine {
 
   /// One transaction. Returns the size of the rows that it has written.
   StorageResult<std::size_t> write(BytesView rows, std::span<const Bytes> messages, std::uint64_t erased_bytes_max) {
-    const StorageResult<Opened> opened = open();
+    const StorageResult<Opened> opened = open(summary_.has_outlines ? MDB_NORDAHEAD : 0);
     if (!opened) return opened.error();
     if (const StorageStatus status = check_unchanged(opened.value()); !status) return status.error();
-    records_bytes_.reset();
+    if (summary_.has_outlines && erased_bytes_max < UINT64_MAX)
+      read_erased_ahead(opened.value(), rows, erased_bytes_max);
+    on_changed();
     std::size_t left_bytes = 0;
     Revision bump;
     const auto attempt = [&] {
@@ -562,6 +574,7 @@ class EngineLmdb final : public port::Engine {
   Summary summary_;                             ///< The summary of the durable rows.
   std::optional<std::uint64_t> records_bytes_;  ///< Their packed size, if it was measured since the last change.
   Readers readers_;
+  ValuesAhead values_ahead_;
   std::unique_ptr<Copy> copy_;
 };
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/memory.h"
 
 namespace metastore::storage {
 namespace {
@@ -39,6 +40,25 @@ int descriptor_of(const Environment& environment) {
   int descriptor = -1;
   ASSERT(::mdb_env_get_fd(environment.get(), &descriptor) == 0);
   return descriptor;
+}
+
+std::vector<ItemSpan> pieces_of(std::vector<ItemSpan> records) {
+  for (ItemSpan& span : records)
+    span = {part_key(Table::records, span.first, 0), part_key(Table::records, span.last, UINT32_MAX)};
+  return records;
+}
+
+/// Returns the leaves and the pages between close leaves, up to about `pages_max`. A file that has grown at its end
+/// keeps the values in those pages, and a few long reads cost far less than many short ones.
+std::vector<std::uint64_t> with_gaps(const std::vector<std::uint64_t>& leaves, std::size_t pages_max) {
+  constexpr std::uint64_t values_a_leaf_max = 128;
+  std::vector<std::uint64_t> pages;
+  for (const std::uint64_t leaf : leaves) {
+    if (pages.size() >= pages_max) break;
+    const bool is_near = !pages.empty() && leaf - pages.back() <= values_a_leaf_max;
+    for (std::uint64_t page = is_near ? pages.back() + 1 : leaf; page <= leaf; ++page) pages.push_back(page);
+  }
+  return pages;
 }
 
 struct LeafSearch {
@@ -77,7 +97,52 @@ struct LeafSearch {
   Leaves found = {};
 };
 
+const std::string last_key(row_key_bytes_max, '\xff');
+
+struct Stretch {
+  std::uint64_t bytes = 0;          ///< Of its values.
+  std::string next_key = last_key;  ///< Of the first record that was left out.
+};
+
+/// Asks for these records with their large values, up to about `bytes_max`. It waits for their leaves.
+Stretch read_values_ahead(const Opened& file, const Transaction& transaction, const std::vector<ItemSpan>& records,
+                          std::uint64_t bytes_max) {
+  const Environment& environment = *file.environment;
+  const std::vector<ItemSpan> spans = pieces_of(records);
+  const std::size_t pages_max = bytes_max / environment.page_bytes() + 1;
+  std::vector<std::uint64_t> asked =
+      with_gaps(find_leaves(environment, transaction, parts_name, spans, pages_max).pages, pages_max);
+  const Leaves heads = find_leaves(environment, transaction, table_name(Table::records), records, pages_max / 8 + 1);
+  asked.insert(asked.end(), heads.pages.begin(), heads.pages.end());
+  std::ranges::sort(asked);
+  read_ahead(environment, asked);
+
+  Stretch stretch;
+  TableCursor cursor;
+  if (file.handles.parts == TableHandles::absent || cursor.open(transaction, file.handles.parts) != 0) return stretch;
+  std::vector<std::uint64_t> pages;
+  for (auto span = spans.begin(); span != spans.end() && stretch.bytes < bytes_max; ++span) {
+    MDB_val key = to_value(span->first);
+    MDB_val item{};
+    for (int code = cursor.seek(key, item); code == 0 && to_view(key) <= span->last; code = cursor.next(key, item)) {
+      if (stretch.bytes >= bytes_max) {
+        // The key of a piece has one byte before that of its record, so this sorts behind that record.
+        stretch.next_key = bytes_at(to_view(key), 1, key.mv_size);
+        break;
+      }
+      // Each item counts, so that even a damaged tree with a cycle ends.
+      stretch.bytes += span->first.size() + item.mv_size;
+      const std::uint64_t page = environment.page_of(key, item.mv_data);
+      if (!std::ranges::binary_search(asked, page)) pages.push_back(page);
+    }
+  }
+  read_ahead(environment, std::move(pages));
+  return stretch;
+}
+
 }  // namespace
+
+ItemSpan span_from(BytesView first) { return {std::string(first), last_key}; }
 
 bool FaultProbe::has_waited() {
   constexpr std::uint64_t rows_between_max = 256;
@@ -110,6 +175,31 @@ void read_ahead(const Environment& environment, std::vector<std::uint64_t> pages
     const std::uint64_t page_bytes = environment.page_bytes();
     read_ahead(descriptor_of(environment), first * page_bytes, (last - first + 1) * page_bytes);
   }
+}
+
+void read_erased_ahead(const Opened& file, BytesView erases, std::uint64_t bytes) {
+  constexpr std::size_t records_at_once = 128;
+  constexpr std::uint64_t head_bytes = 256;
+  Transaction transaction;
+  if (transaction.begin(*file.environment, MDB_RDONLY) != 0 || file.environment->find_pages(transaction) != 0) return;
+  for (RowReader reader(erases); bytes > 0 && !reader.rest().empty();) {
+    std::vector<ItemSpan> records;
+    while (const std::optional<Row> row = records.size() < records_at_once ? reader.next() : std::nullopt)
+      records.push_back({std::string(row->key), std::string(row->key)});
+    std::ranges::sort(records, {}, &ItemSpan::first);
+    bytes = left_of(bytes, records_at_once * head_bytes + read_values_ahead(file, transaction, records, bytes).bytes);
+  }
+}
+
+void ValuesAhead::follow(const Opened& file, const Transaction& transaction, BytesView key) {
+  constexpr std::uint64_t stretch_bytes = 2 << 20;
+  if (key >= begin_ && key < middle_) return;
+  const auto read_stretch = [&](BytesView first) {
+    return read_values_ahead(file, transaction, {span_from(first)}, stretch_bytes).next_key;
+  };
+  middle_ = key >= middle_ && key < end_ ? end_ : read_stretch(key);
+  end_ = middle_ == last_key ? last_key : read_stretch(middle_);
+  begin_ = key;
 }
 
 void read_ahead(int descriptor, std::uint64_t offset, std::uint64_t bytes) {

@@ -1,7 +1,7 @@
-// Asks the kernel for the leaves that a reader is about to need. Otherwise each leaf is a page fault that waits for the
-// disk alone. The kernel's own read-ahead cannot help, because leaves lie scattered among values and reused pages. So
-// their numbers come from the branches of the tree. This is only advice: it reports no error, and the reader finds any
-// damage itself.
+// Asks the kernel for the leaves and values that a reader is about to need. Otherwise each page is a fault that waits
+// for the disk alone. The kernel's own read-ahead cannot help, because they lie scattered among each other and reused
+// pages. So their numbers come from the tree. This is only advice: it reports no error, and the reader finds any damage
+// itself.
 #ifndef METASTORE_STORAGE_LMDB_READ_AHEAD_LMDB_H_
 #define METASTORE_STORAGE_LMDB_READ_AHEAD_LMDB_H_
 
@@ -32,6 +32,9 @@ struct ItemSpan {
   std::string last;
 };
 
+/// All keys from `first` on.
+ItemSpan span_from(BytesView first);
+
 struct Leaves {
   std::vector<std::uint64_t> pages;
   std::string next_key;  ///< Of the first leaf that was left out. Empty if there is none.
@@ -43,6 +46,23 @@ Leaves find_leaves(const Environment& environment, const Transaction& transactio
 /// Starts to read the pages, and does not wait for them.
 void read_ahead(const Environment& environment, std::vector<std::uint64_t> pages);
 void read_ahead(int descriptor, std::uint64_t offset, std::uint64_t bytes);
+
+/// An erase reads its record first. This asks for the records of the first `erases`, until they have about `bytes`.
+void read_erased_ahead(const Opened& file, BytesView erases, std::uint64_t bytes);
+
+/// Reads values ahead of a scan of all records. The scan may span several transactions. Replace this object when the
+/// records change, because their pages move.
+class ValuesAhead {
+ public:
+  /// The reader is at this record.   Requires: Environment::find_pages(), and the transaction only reads.
+  void follow(const Opened& file, const Transaction& transaction, BytesView key);
+
+ private:
+  // Keys of records. The stretches [begin_, middle_) and [middle_, end_) have been requested.
+  std::string begin_;
+  std::string middle_;
+  std::string end_;
+};
 
 }  // namespace metastore::storage
 

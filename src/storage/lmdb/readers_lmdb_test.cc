@@ -63,6 +63,12 @@ struct LargeRecords {
     return rows.take();
   }
   std::string path() const { return directory.path() + "/member/db/data.mdb"; }
+  void drop_cached_pages() const {
+    const int file = ::open(path().c_str(), O_RDWR | O_CLOEXEC);
+    REQUIRE(::fdatasync(file) == 0);
+    REQUIRE(::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED) == 0);
+    ::close(file);
+  }
   std::string bytes() const {
     std::ifstream in(path(), std::ios::binary);
     return {std::istreambuf_iterator<char>(in), {}};
@@ -160,10 +166,7 @@ TEST_CASE_FIXTURE(LargeRecords, "a fetch and a scan of pages that are not cached
   REQUIRE(engine->write({{}, rows.take()}));
   // Without read-ahead, each of more than 400 leaves is a major fault.
   for (const bool is_scan : {true, false}) {
-    const int file = ::open(path().c_str(), O_RDWR | O_CLOEXEC);
-    REQUIRE(::fdatasync(file) == 0);
-    REQUIRE(::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED) == 0);
-    ::close(file);
+    drop_cached_pages();
     rusage before{};
     rusage after{};
     Sizes sizes(true);
@@ -172,6 +175,30 @@ TEST_CASE_FIXTURE(LargeRecords, "a fetch and a scan of pages that are not cached
     ::getrusage(RUSAGE_THREAD, &after);
     CHECK(after.ru_majflt - before.ru_majflt < 250);
   }
+}
+
+TEST_CASE_FIXTURE(LargeRecords, "values that are not cached are read without what lies around them") {
+  Sizes sizes(false);
+  put(1, 6);
+  REQUIRE(engine->read(Table::records, sizes));
+  put(7, 3'000);
+  const auto cold = [&](const auto& work) {
+    drop_cached_pages();
+    rusage before{};
+    rusage after{};
+    ::getrusage(RUSAGE_THREAD, &before);
+    REQUIRE(work());
+    ::getrusage(RUSAGE_THREAD, &after);
+    return std::pair(after.ru_majflt - before.ru_majflt, (after.ru_inblock - before.ru_inblock) * 512);
+  };
+  // The values have 12,000 pages.
+  CHECK(cold([&] { return engine->read(Table::records, sizes); }).first < 250);
+  RowWriter scattered;
+  for (std::int64_t main = 60; main <= 3'000; main += 60) scattered.erase(Table::records, NumberKey(at(main)).view());
+  const Bytes erases = scattered.take();
+  const auto [faults, read_bytes] = cold([&] { return engine->erase_some(erases.view(), 1 << 20); });
+  CHECK(faults < 100);
+  CHECK(read_bytes < 50 * 15'000 * 4);
 }
 
 TEST_CASE_FIXTURE(LargeRecords, "erases stop at their budget") {
