@@ -84,28 +84,30 @@ StorageStatus BoltReader::read(std::string_view bucket, port::RowVisitor& visito
   return read_node(value.substr(bolt::bucket_bytes), found->second.second + bolt::bucket_bytes, 0, walk);
 }
 
-StorageStatus BoltReader::append_page(std::uint64_t page, std::string& node) {
-  if (page < bolt::meta_pages || page >= meta_.pages) return damaged("it has no page " + std::to_string(page));
-  if (was_read_[page]) return damaged("page " + std::to_string(page) + " is used twice");
-  was_read_[page] = true;
+StorageStatus BoltReader::append_pages(std::uint64_t first, std::uint64_t count, std::string& node) {
+  for (std::uint64_t page = first; page - first < count; ++page) {
+    if (page < bolt::meta_pages || page >= meta_.pages) return damaged("it has no page " + std::to_string(page));
+    if (was_read_[page]) return damaged("page " + std::to_string(page) + " is used twice");
+    was_read_[page] = true;
+  }
   const std::size_t begin = node.size();
-  node.resize(begin + meta_.page_bytes);
-  const StorageResult<std::size_t> got = file_->read_at(page * meta_.page_bytes, {&node[begin], meta_.page_bytes});
+  node.resize(begin + count * meta_.page_bytes);
+  const StorageResult<std::size_t> got = file_->read_at(first * meta_.page_bytes, std::span(node).subspan(begin));
   if (!got) return got.error();
-  if (got.value() < meta_.page_bytes) return damaged("it became shorter while it was read");
-  progress_.advance(1);
+  if (begin + got.value() < node.size()) return damaged("it became shorter while it was read");
+  progress_.advance(count);
   return Done{};
 }
 
 StorageStatus BoltReader::read_page(std::uint64_t page, std::size_t depth, Walk& walk) {
   if (depth > depth_max) return damaged("a tree is too deep");
   std::string node;
-  if (const StorageStatus status = append_page(page, node); !status) return status;
+  if (const StorageStatus status = append_pages(page, 1, node); !status) return status;
   const bolt::Header header = bolt::decode_header(node);
   if (header.id != page) return damaged("page " + std::to_string(page) + " is missing");
-  for (std::uint64_t i = 1; i <= header.overflow; ++i) {
-    if (const StorageStatus status = append_page(page + i, node); !status) return status;
-  }
+  if (const StorageStatus status = header.overflow > 0 ? append_pages(page + 1, header.overflow, node) : Done{};
+      !status)
+    return status;
   return read_node(node, page * meta_.page_bytes, depth, walk);
 }
 

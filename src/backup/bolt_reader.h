@@ -49,7 +49,7 @@ class BoltReader {
   };
 
   BoltReader(port::File& file, std::string name, const bolt::Meta& meta, port::Logger* progress);
-  port::StorageStatus append_page(std::uint64_t page, std::string& node);
+  port::StorageStatus append_pages(std::uint64_t first, std::uint64_t count, std::string& node);
   port::StorageStatus read_page(std::uint64_t page, std::size_t depth, Walk& walk);
   port::StorageStatus read_node(BytesView node, std::uint64_t offset, std::size_t depth, Walk& walk);
 

@@ -12,18 +12,19 @@ std::size_t pages_for(std::size_t bytes) { return (bytes + BoltWriter::page_byte
 
 }  // namespace
 
-void BoltWriter::add(std::size_t level, BytesView key, BytesView value, std::uint64_t word) {
+void BoltWriter::add(std::size_t level, BytesView key, BytesView value, const Element& element) {
   if (level == levels_.size()) levels_.emplace_back();
   const std::size_t count = levels_[level].elements.size();
-  const std::size_t used = bolt::header_bytes + count * bolt::element_bytes + levels_[level].data.size();
+  const std::size_t used = bolt::header_bytes + count * bolt::element_bytes + levels_[level].data_bytes;
   const std::size_t unused = pages_for(used) * page_bytes - used;
-  if (bolt::element_bytes + key.size() + value.size() > unused && unused <= used / unused_part_max) {
+  if (bolt::element_bytes + element.key_size + element.value_size > unused && unused <= used / unused_part_max) {
     // bbolt requires two children in each branch, so a full one leaves its last child to the next.
     if (level == 0) write_child(level, count);
     if (level > 0 && count > 2) write_child(level, count - 1);
   }
-  levels_[level].elements.push_back({key.size(), value.size(), word});
-  levels_[level].data.append(key).append(value);
+  levels_[level].elements.push_back(element);
+  levels_[level].data_bytes += element.key_size + element.value_size;
+  if (!is_counting_) levels_[level].data.append(key).append(value);
 }
 
 std::uint64_t BoltWriter::write(std::size_t level, std::size_t count) {
@@ -48,12 +49,14 @@ std::uint64_t BoltWriter::write(std::size_t level, std::size_t count) {
   }
   node.elements.erase(node.elements.begin(), node.elements.begin() + static_cast<std::ptrdiff_t>(count));
   node.data.erase(0, data_bytes);
+  node.data_bytes -= data_bytes;
   return std::exchange(next_page_, next_page_ + pages);
 }
 
 void BoltWriter::write_child(std::size_t level, std::size_t count) {
-  const std::string first_key = levels_[level].data.substr(0, levels_[level].elements.front().key_size);
-  add(level + 1, first_key, {}, write(level, count));
+  const std::size_t key_size = levels_[level].elements.front().key_size;
+  const std::string first_key = levels_[level].data.substr(0, key_size);
+  add(level + 1, first_key, {}, {key_size, 0, write(level, count)});
 }
 
 std::uint64_t BoltWriter::end_tree() {
@@ -68,7 +71,7 @@ std::string BoltWriter::finish() {
     std::string bucket;
     bolt::append_number(bucket, root, 8);
     bucket.resize(bolt::bucket_bytes);
-    add(0, name, bucket, bolt::bucket_flag);
+    add(0, name, bucket, {name.size(), bucket.size(), bolt::bucket_flag});
   }
   const std::uint64_t root = end_tree();
   std::string first;

@@ -21,7 +21,9 @@ class BoltWriter {
   static constexpr std::size_t page_bytes = 4096;
 
   /// Adds a row to the current bucket. Requires: keys rise within a bucket.
-  void add(BytesView key, BytesView value) { add(0, key, value, 0); }
+  void add(BytesView key, BytesView value) { add(0, key, value, {key.size(), value.size()}); }
+  /// The same without the value.   Requires: count_only().
+  void count(BytesView key, std::size_t value_size) { add(0, key, {}, {key.size(), value_size}); }
   /// Makes a bucket of the rows since the last call. Buckets may come in any order.
   void end_bucket(std::string name) { roots_.emplace(std::move(name), end_tree()); }
   /// Ends the file. Returns the pages that stand before all those of take_pages().
@@ -29,6 +31,7 @@ class BoltWriter {
 
   /// The pages that were completed since the last call.
   std::string take_pages() { return std::exchange(pages_, {}); }
+  void reserve(std::size_t bytes) { pages_.reserve(bytes); }
   /// From now on, pages are counted but not made.
   void count_only() { is_counting_ = true; }
   std::uint64_t file_bytes() const { return next_page_ * page_bytes; }
@@ -41,11 +44,12 @@ class BoltWriter {
   };
   struct Node {
     std::vector<Element> elements;
-    std::string data;  ///< Their keys and values.
+    std::size_t data_bytes = 0;
+    std::string data;  ///< Their keys and values, unless pages are only counted.
   };
   static constexpr std::uint64_t freelist_page = bolt::meta_pages;
 
-  void add(std::size_t level, BytesView key, BytesView value, std::uint64_t word);
+  void add(std::size_t level, BytesView key, BytesView value, const Element& element);
   /// Writes the first `count` elements of a level as a node, and returns its page.
   std::uint64_t write(std::size_t level, std::size_t count);
   /// The same for a node that has a parent.

@@ -35,7 +35,7 @@ StorageStatus write_records(const OfflineState& state, port::Engine& engine, por
     put_record(rows, record, message.value());
     progress.advance(1);
     if (rows.size() < transaction_bytes && record != records.back().second) continue;
-    if (const StorageStatus status = engine.write({{}, rows.take()}); !status) return status;
+    if (const StorageStatus status = engine.write_unsynced({{}, rows.take()}); !status) return status;
   }
   return Done{};
 }

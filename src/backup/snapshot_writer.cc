@@ -160,12 +160,11 @@ StorageStatus SnapshotWriter::begin(port::Engine& engine) {
 void SnapshotWriter::add_record(mvcc::RevisionPair revision, BytesView value) {
   const std::optional<RecordRow> row = decode_record_row(value);
   ASSERT(row.has_value());
-  // The counter looks only at the size.
-  if (row->digest && filler_.size() < row->digest->size) filler_.resize(row->digest->size);
-  const BytesView message = row->digest ? BytesView(filler_).substr(0, row->digest->size) : row->message;
   BoltWriter& writer = counter_ ? *counter_ : writer_;
   add_bump(writer, bump_, std::exchange(last_added_, revision.main), revision.main);
-  add_change(writer, revision, row->is_tombstone, message);
+  // Only the counter gets outlines.
+  if (row->digest) return writer.count(mvcc::EtcdKey(revision, false).view(), row->digest->size);
+  add_change(writer, revision, row->is_tombstone, row->message);
 }
 
 StorageResult<SnapshotWriter::Slice> SnapshotWriter::next(port::Engine& engine, std::size_t bytes) {
@@ -176,6 +175,7 @@ StorageResult<SnapshotWriter::Slice> SnapshotWriter::next(port::Engine& engine, 
     add_record(*decode_revision(key), value);
     return Done{};
   });
+  if (!counter_) writer_.reserve(bytes + bytes / 4);
   const StorageResult<bool> read = records_->read_some(engine, bytes, counter_.has_value(), take);
   if (!read) return read.error();
   const bool is_pass_over = read.value();

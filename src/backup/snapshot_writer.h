@@ -50,7 +50,6 @@ class SnapshotWriter {
   Revision last_added_;  ///< In this pass.
   BoltWriter writer_;
   std::optional<BoltWriter> counter_;  ///< Takes the records in the first of these passes.
-  std::string filler_;                 ///< Stands for a large message in that pass.
   std::uint64_t remaining_bytes_ = 0;
   Sha256 hash_;
 };

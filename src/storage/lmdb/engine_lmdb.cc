@@ -418,7 +418,7 @@ class EngineLmdb final : public port::Engine {
   void write_to_copy(RowWriter& rows) {
     if (rows.size() == 0) return;
     keep_copy_if_room(rows.size());
-    if (copy_->status) keep_copy_if(copy_->engine->write({{}, rows.take()}));
+    if (copy_->status) keep_copy_if(copy_->engine->write_unsynced({{}, rows.take()}));
   }
 
   /// Repeats the changes of the records that the copy has already.
@@ -435,6 +435,7 @@ class EngineLmdb final : public port::Engine {
 
   /// Returns why the copy has not replaced the file, if so.
   StorageResult<std::string> end_copy() {
+    if (copy_->status) keep_copy_if(copy_->engine->write({}));
     // The new file is checked as at boot before it replaces the old one.
     if (copy_->status) keep_copy_if(copy_->engine->check());
     if (copy_->status) keep_copy_if(files_.rename(file_before, engine_file));

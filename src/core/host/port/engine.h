@@ -58,7 +58,7 @@ class Engine : public RecordSource {
   /// Atomic, and durable when it returns. A failed call is never retried (law 4).
   virtual StorageStatus write(const Checkpoint& checkpoint) = 0;
   /// The same without a sync. The next write() makes it durable too. Until then a power cut may damage the file, so it
-  /// is only for a second engine that no start reads yet (law 3).
+  /// is only for a new file that no start reads yet (law 3).
   virtual StorageStatus write_unsynced(const Checkpoint& checkpoint) { return write(checkpoint); }
   /// Reads only checked rows: damage is an error that names the file and the row, never a wrong value.
   virtual StorageStatus read(Table table, RowVisitor& visitor) = 0;
