@@ -4,6 +4,7 @@
 Each command runs once, in a Job that has a member's image, user and volumes. Files travel through `kubectl exec`."""
 
 import argparse
+import base64
 import contextlib
 import hashlib
 import json
@@ -183,8 +184,15 @@ class Release:
                 word.startswith("--user") for word in self.options.words):
             return []
         secret = volumes["root-password"]["secret"]
-        source = {"secretKeyRef": {"name": secret["secretName"], "key": secret["items"][0]["key"]}}
-        return [{"name": "ETCDCTL_USER", "value": "root"}, {"name": "ETCDCTL_PASSWORD", "valueFrom": source}]
+        user = {"name": "ETCDCTL_USER", "value": "root"}
+        source = {"name": secret["secretName"], "key": secret["items"][0]["key"]}
+        # A variable cannot hold UTF-16, and images before 0.9 cannot read the file. The operator may not see secrets.
+        with contextlib.suppress(Failure):
+            found = self.kubectl("get", "secret", source["name"], "--output=json", stderr=subprocess.DEVNULL)
+            if 0 in base64.b64decode(json.loads(found)["data"].get(source["key"], "")):
+                path = self.flag("initial-root-password-file", self.options.pod)
+                return [user, {"name": "ETCDCTL_PASSWORD_FILE", "value": path}]
+        return [user, {"name": "ETCDCTL_PASSWORD", "valueFrom": {"secretKeyRef": source}}]
 
     def credentials(self) -> list[str]:
         """The variables of etcdctl whose files a Job gets."""

@@ -118,10 +118,12 @@ class Parser {
       if (row->prefix != "ETCDCTL_" || arguments_.has(row->name)) continue;
       const std::string variable = variable_of(row->prefix, row->name);
       for (std::string_view setting : environment) {
-        // A secret that was made from a file often ends with a line end.
+        if (!setting.starts_with(variable + "=")) continue;
+        // A secret that was made from a file may have a byte order mark and a line end.
+        setting.remove_prefix(variable.size() + 1);
+        if (setting.starts_with("\xef\xbb\xbf")) setting.remove_prefix(3);
         setting = setting.substr(0, setting.find_last_not_of("\r\n") + 1);
-        if (setting.starts_with(variable + "=") && setting.size() > variable.size() + 1)
-          add(*row, variable, setting.substr(variable.size() + 1));
+        if (!setting.empty()) add(*row, variable, setting);
       }
     }
   }

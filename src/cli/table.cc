@@ -111,6 +111,7 @@ constexpr FlagRow connection[] = {
     {boolean, "insecure-transport", "", "true", "False: use TLS for endpoints without a scheme.", etcdctl},
     {text, "user", "NAME[:PASSWORD]", "", "Log in as this user. The command prompts for a missing password.", etcdctl},
     {text, "password", "TEXT", "", "Password of --user.", etcdctl},
+    {text, "password-file", "FILE", "", "A file with that password, as for --initial-root-password-file.", etcdctl},
     {text, "auth-jwt-token", "TEXT", "", "A token in place of --user.", etcdctl},
     {duration, "dial-timeout", "DURATION", "2s", "Timeout for connecting.", etcdctl},
     {duration, "command-timeout", "DURATION", "5s", "Timeout for a response.", etcdctl}};

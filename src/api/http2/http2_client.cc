@@ -29,6 +29,15 @@ std::vector<nghttp2_nv> call_fields(std::string_view path, std::string_view auth
   return headers;
 }
 
+/// For a response without grpc-status, such as a proxy's. Source: doc/http-grpc-status-mapping.md of gRPC.
+StatusCode code_of_http(std::string_view status) {
+  if (status == "429" || status == "502" || status == "503" || status == "504") return StatusCode::unavailable;
+  if (status == "400") return StatusCode::internal;
+  if (status == "401") return StatusCode::unauthenticated;
+  if (status == "403") return StatusCode::permission_denied;
+  return status == "404" ? StatusCode::unimplemented : StatusCode::unknown;
+}
+
 }  // namespace
 
 Metadata call_headers(std::string_view path, std::string_view authority, std::optional<Duration> timeout,
@@ -59,6 +68,7 @@ struct Http2Client::Call {
   MessageReader reader;
   std::optional<Bytes> message;
   std::string http_status;
+  bool has_grpc_type = false;  ///< Otherwise the body is no sequence of messages, but a proxy's page.
   std::optional<int> code;
   std::string text;
   std::optional<GrpcStatus> failure;  ///< An error that the client itself found in the response.
@@ -79,6 +89,8 @@ struct Http2Client::Callbacks {
     const std::string_view value_text = text_of(value, value_size);
     if (name_text == ":status") {
       call->http_status = value_text;
+    } else if (name_text == "content-type") {
+      call->has_grpc_type = value_text.starts_with("application/grpc");
     } else if (name_text == "grpc-message") {
       call->text = percent_decode(value_text);
     } else if (name_text == "grpc-status") {
@@ -94,7 +106,7 @@ struct Http2Client::Callbacks {
                      void* user) {
     Http2Client& client = self(user);
     Call* call = client.find_call(id);
-    if (call == nullptr || call->failure) return 0;
+    if (call == nullptr || call->failure || !call->has_grpc_type || call->http_status != "200") return 0;
     client.messages_.clear();
     call->failure = call->reader.read(text_of(data, size), client.messages_);
     for (Bytes& message : client.messages_) {
@@ -288,8 +300,8 @@ void Http2Client::on_stream_close(Call& call, std::uint32_t http2_error) {
     result.code = static_cast<StatusCode>(*call.code);
     result.text = std::move(call.text);
   } else if (call.ended) {
-    result.code = StatusCode::unknown;
-    result.text = "no grpc-status, HTTP status " + call.http_status;
+    result.code = code_of_http(call.http_status);
+    result.text = std::string(no_grpc_status) + call.http_status;
   } else {
     result.code = StatusCode::unavailable;
     result.text = std::string("stream closed: ") + nghttp2_http2_strerror(http2_error);

@@ -24,6 +24,9 @@ struct nghttp2_session;
 
 namespace metastore::api {
 
+/// Begins the text of a response that is not gRPC, such as a proxy's.
+inline constexpr std::string_view no_grpc_status = "no grpc-status, HTTP status ";
+
 /// How one call ended.
 struct CallResult {
   StreamId stream;

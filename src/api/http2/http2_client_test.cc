@@ -84,6 +84,30 @@ TEST_CASE("a status arrives with its message") {
   CHECK(pair.results[1].text == "unknown method Nope for service etcdserverpb.KV");
 }
 
+TEST_CASE("a proxy's page of HTML gives the code of its HTTP status") {
+  using enum StatusCode;
+  const auto frame = [](char kind, char flags, char stream, const std::string& payload) {
+    return std::string{0, 0, static_cast<char>(payload.size()), kind, flags, 0, 0, 0, stream} + payload;
+  };
+  for (const auto& [status, code] : {std::pair("429", unavailable),
+                                     {"502", unavailable},
+                                     {"503", unavailable},
+                                     {"504", unavailable},
+                                     {"403", permission_denied},
+                                     {"200", unknown}}) {
+    Http2Client client;
+    std::vector<CallResult> results;
+    std::string sent;
+    client.call(put, Bytes(), std::nullopt);
+    client.write_to(sent, unlimited, results);
+    client.receive(frame(4, 0, 0, "") + frame(1, 4, 1, std::string("\x08\x03") + status) + frame(0, 1, 1, "<html>"),
+                   results);
+    REQUIRE(results.size() == 1);
+    CHECK(results[0].code == code);
+    CHECK(results[0].text.ends_with(status));
+  }
+}
+
 TEST_CASE("a canceled call is reported once, and the server learns of it, at whatever point it was") {
   for (const std::size_t portion : {std::size_t{1}, std::size_t{200}, unlimited}) {
     ConnectedPair pair;

@@ -187,7 +187,7 @@ cli::Exit save_running_member(cli::Arguments& flags) {
   const std::uint64_t kept = flags.number("keep", 1);
   ClientSettings settings = client_settings(flags);
   if (flags.mistake) return *flags.mistake;
-  if (const auto asked = ask_for_password(settings); !asked) return cli::failed(asked.error());
+  if (const auto asked = obtain_password(settings); !asked) return cli::failed(asked.error());
   // A part may hold a whole value.
   ClusterClient client(std::move(settings), 1 << 30);
   if (const auto opened = client.open(); !opened) return cli::failed(opened.error());

@@ -15,6 +15,7 @@ ClientSettings client_settings(cli::Arguments& flags) {
     settings.password = settings.user.substr(colon + 1);
     settings.user.resize(colon);
   }
+  settings.password_file = flags.text("password-file");
   settings.token = flags.text("auth-jwt-token");
   flags.demand(url_encoded(settings.token) == settings.token, "auth-jwt-token", "a token");
   settings.dial_timeout = flags.duration("dial-timeout", "1ms", "24h");

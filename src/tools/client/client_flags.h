@@ -18,7 +18,8 @@ struct ClientSettings {
   std::vector<Url> endpoints;
   net::TlsSettings tls;
   std::string user;
-  std::optional<std::string> password;  ///< None: it is to be asked for, if there is a user.
+  std::optional<std::string> password;  ///< None: it is still to be read, if there is a user.
+  std::string password_file;            ///< It has the password, unless that is given.
   std::string token;
   Duration dial_timeout;
   Duration command_timeout;

@@ -4,12 +4,20 @@
 
 #include <utility>
 
+#include "net/tls/pem_openssl.h"
 #include "net/worker_asio.h"
+#include "server/flags/auth_flags.h"
 
 namespace metastore::tools {
 
-Status<std::string> ask_for_password(ClientSettings& settings) {
+Status<std::string> obtain_password(ClientSettings& settings) {
   if (settings.user.empty() || settings.password) return Done{};
+  if (const std::string& path = settings.password_file; !path.empty()) {
+    std::string text;
+    if (const auto read = net::read_key_file(path, text); !read) return "--password-file: " + read.error();
+    const Status<std::string> parsed = server::read_password(std::move(text), settings.password.emplace());
+    return parsed ? parsed : "--password-file: " + path + " " + parsed.error();
+  }
   const char* const password = ::getpass("Password: ");
   if (password == nullptr) return std::string("cannot ask for the password; give --password");
   settings.password = password;

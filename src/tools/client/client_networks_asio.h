@@ -14,8 +14,8 @@
 
 namespace metastore::tools {
 
-/// Asks on the terminal, if there is a user without a password.
-Status<std::string> ask_for_password(ClientSettings& settings);
+/// Reads the password's file or asks on the terminal, if there is a user without a password.
+Status<std::string> obtain_password(ClientSettings& settings);
 
 class ClientNetworks final : private port::Logger {
  public:

@@ -47,16 +47,16 @@ Status<server::CallFailure> ClusterClient::sign_in() {
 
 Status<server::CallFailure> ClusterClient::retry(const Attempt& attempt) {
   const std::size_t endpoints = settings_.endpoints.size();
-  // A wrong address or a wrong certificate is reported at once.
-  const std::size_t attempts_max = endpoints * (has_answered_ ? rounds_max : 1);
   passed_over_.clear();
   for (std::size_t attempts = 1;; ++attempts) {
     Status<server::CallFailure> status = client_ == nullptr ? connect() : Done{};
     if (status) status = attempt();
-    has_answered_ = has_answered_ || status.ok();
+    // A proxy's error page shows that the address is right.
+    has_answered_ = has_answered_ || status.ok() || status.error().text.starts_with(api::no_grpc_status);
     if (status || !is_passing(status.error())) return status;
     client_.reset();
-    if (attempts == attempts_max) return status;
+    // A wrong address or a wrong certificate is reported at once.
+    if (attempts == endpoints * (has_answered_ ? rounds_max : 1)) return status;
     passed_over_.insert_or_assign(endpoint_, status.error());
     endpoint_ = (endpoint_ + 1) % endpoints;
     if (attempts % endpoints == 0) pause(round_pause);

@@ -111,7 +111,7 @@ cli::Exit run_top_command(cli::Arguments& arguments) {
   TopCommand command = top_command_of(arguments);
   if (arguments.mistake) return *arguments.mistake;
   ClientSettings& settings = command.client;
-  if (const auto asked = ask_for_password(settings); !asked) return cli::failed(asked.error());
+  if (const auto asked = obtain_password(settings); !asked) return cli::failed(asked.error());
   const std::size_t rows = command.rows > 0 ? command.rows : usual_rows;
   server::PageWish wish{.authorization = settings.token,
                         .dial_timeout = settings.dial_timeout,

@@ -427,7 +427,7 @@ class Undo {
 cli::Exit run_command(cli::Arguments& arguments) {
   Result<UndoCommand, cli::Exit> command = command_of(arguments, wall_clock());
   if (!command) return command.error();
-  if (const auto asked = ask_for_password(command.value().client); !asked) return cli::failed(asked.error());
+  if (const auto asked = obtain_password(command.value().client); !asked) return cli::failed(asked.error());
   return Undo(command.value()).run();
 }
 
