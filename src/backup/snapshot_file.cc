@@ -90,6 +90,8 @@ StorageResult<SnapshotStatus> status_of(BoltReader reader) {
           return reader.damaged("its version is not valid");
         status.version = value;
       }
+      if (bucket == buckets::meta && (key == etcd_keys::scheduled_compaction || key == etcd_keys::finished_compaction))
+        status.compacted = std::max(status.compacted, decode_change(value).value_or(ChangeKey()).revision.main);
       if (bucket != buckets::key) return Done{};
       const std::optional<ChangeKey> change = decode_change(key);
       std::string changed;

@@ -3,6 +3,7 @@
 #ifndef METASTORE_BACKUP_SNAPSHOT_FILE_H_
 #define METASTORE_BACKUP_SNAPSHOT_FILE_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 
@@ -25,6 +26,10 @@ struct SnapshotStatus {
   std::uint64_t keys = 0;  ///< That exist at this revision.
   std::uint64_t size_bytes = 0;
   std::string version;  ///< The storage version, which etcd writes from 3.6 on.
+  Revision compacted = {};
+
+  /// The revision of a member with this data. A compaction may have removed the last change.
+  Revision current() const { return std::max({revision, compacted, Revision(1)}); }
 };
 
 port::StorageResult<SnapshotStatus> status_of(BoltReader reader);

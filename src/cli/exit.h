@@ -1,5 +1,5 @@
 // How a command ends: its exit status, and what is left to print. Status 2 means a mistake in the command line, and 1
-// any other failure, as in Go and etcd.
+// another failure, as in Go and etcd.
 #ifndef METASTORE_CLI_EXIT_H_
 #define METASTORE_CLI_EXIT_H_
 

@@ -103,7 +103,7 @@ constexpr std::string_view about_points =
 constexpr std::string_view etcdctl = "ETCDCTL_";
 constexpr FlagRow connection[] = {
     {text, "endpoints", "URLS", "127.0.0.1:2379", "Members to ask, separated by commas.", etcdctl,
-     "Connection, as in etcdctl (ETCDCTL_ENDPOINTS sets --endpoints, and so on)"},
+     "Connection, as in etcdctl (ETCDCTL_CACERT sets --cacert, and so on)"},
     {text, "cacert", "FILE", "", "CA certificates that verify the servers.", etcdctl},
     {text, "cert", "FILE", "", "Client certificate.", etcdctl},
     {text, "key", "FILE", "", "Key of --cert.", etcdctl},
@@ -268,7 +268,9 @@ constexpr CommandRow commands[] = {
 
     {server, "snapshot", "", "", "Save, check or restore a backup."},
     {server, "snapshot save", "FILE", "(--endpoints URLS | --data-dir DIR)", "Back up a running or stopped member.",
-     "It takes the first endpoint that passes a linearizable read. With --keep, it fails if the revision has fallen.",
+     "It takes the first endpoint that gives a sound and current file. --endpoints has neither a default nor a "
+     "variable here. With --keep, it fails if the revision has fallen, or the alarm CORRUPT is raised. Exit status 3 "
+     "means that an immediate repetition could do harm.",
      "PROGRAM snapshot save backup.db --data-dir default.metastore", {save, json, connection}},
     {server, "snapshot status", "FILE", "", "Check a backup, and show its hash, revision, keys and size.", "",
      "PROGRAM snapshot status backup.db -w table", {status}},

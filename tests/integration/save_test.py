@@ -1,18 +1,38 @@
 """`metastore snapshot save --endpoints`, which the chart's scheduled backups run."""
 
+import contextlib
 import fcntl
 import json
+import shutil
 import signal
+import socket
 import subprocess
+import types
 import unittest
 from pathlib import Path
 
-from tests.integration.http_client import HttpClient
-from tests.integration.servers import HOST, Cluster, Server, etcd_programs
+from tests.integration.http_client import HttpClient, b64
+from tests.integration.servers import HOST, Cluster, Server, etcd_programs, free_ports, ids, small_disk
 from tests.integration.switchboard import Switchboard
 from tests.leftovers import temporary_directory
 from tests.options import ETCD, METASTORE
 from tests.waiting import wait_until
+
+PATIENT = ["--command-timeout=60s", "--dial-timeout=60s"]
+# It chooses a member for each call.
+BALANCER = """defaults
+  mode http
+  timeout connect 5s
+  timeout client 60s
+  timeout server 60s
+listen current
+  bind {} proto h2
+  use_backend stale if {{ path_end /Snapshot }}
+  server current {} proto h2
+backend stale
+  retries 0
+  server stale {} proto h2
+"""
 
 
 class Save(unittest.TestCase):
@@ -26,7 +46,7 @@ class Save(unittest.TestCase):
         return done.stderr if status else json.loads(done.stdout)
 
     def save(self, member, *words, after=(), **more):
-        return self.snapshot("save", "b.db", "--command-timeout=60s", "--dial-timeout=60s",
+        return self.snapshot("save", "b.db", *PATIENT,
                              f"--endpoints={','.join(one.endpoint for one in (*after, member))}", *words, **more)
 
     def names(self):
@@ -76,27 +96,100 @@ class Save(unittest.TestCase):
             self.assertEqual(self.snapshot("status", "b.db")["revision"], revision)
         self.assertIn(lost.endpoint, self.save(serving, after=[lost], status=1))
 
-    def test_a_member_that_freezes_is_passed_over_and_killed_runs_leave_nothing_for_good(self):
-        with Server(METASTORE) as slow, Server(METASTORE) as serving, Switchboard([], 0, 500_000) as link:
-            for key in range(40):
-                HttpClient(self, slow.endpoint).put_all([str(key)], "v" * 1_000_000)
-            revision = HttpClient(self, serving.endpoint).put_all(["k"])
-            command = [METASTORE, "snapshot", "save", "b.db", "--command-timeout=60s", "--dial-timeout=60s",
-                       f"--endpoints={HOST}:{link.before(slow.client_port)},{serving.endpoint}"]
-            with subprocess.Popen(command, cwd=self.folder) as killed:
-                leftovers = wait_until(self.names)
+    def test_killed_runs_leave_nothing_for_good(self):
+        with Server(METASTORE) as member, Switchboard([], 0, 500_000) as link:
+            for key in range(20):
+                HttpClient(self, member.endpoint).put_all([str(key)], "v" * 1_000_000)
+            command = [METASTORE, "snapshot", "save", "b.db", f"--endpoints={HOST}:{link.before(member.client_port)}"]
+            with subprocess.Popen([*command, *PATIENT], cwd=self.folder) as killed:
+                wait_until(self.names)
                 killed.kill()
-            with subprocess.Popen(command, cwd=self.folder) as saving:
-                name, = wait_until(lambda: self.names() - leftovers)
-                wait_until(lambda: (self.folder / name).stat().st_size)
-                slow.process.send_signal(signal.SIGSTOP)
-                try:
-                    self.assertEqual(saving.wait(200), 0)
-                finally:
-                    saving.kill()
-                    slow.kill()
+            self.save(member)
         self.assertEqual(self.names(), {"b.db"})
-        self.assertEqual(self.snapshot("status", "b.db")["revision"], revision)
+
+    def test_after_a_member_has_vanished_only_a_spare_one_is_asked(self):
+        for count, end, status in (3, signal.SIGKILL, 3), (5, signal.SIGSTOP, 0):
+            with self.subTest(count), Cluster(METASTORE, count) as cluster, Switchboard([], 0, 500_000) as link:
+                leader = cluster.leader()
+                slow, *others = sorted(cluster.members, key=lambda member, last=leader: member is last)
+                for key in range(20):
+                    HttpClient(self, slow.endpoint).put_all([str(key)], "v" * 1_000_000)
+                endpoints = ",".join([f"{HOST}:{link.before(slow.client_port)}", *(one.endpoint for one in others)])
+                command = [METASTORE, "snapshot", "save", "b.db", f"--endpoints={endpoints}"]
+                with subprocess.Popen(command, cwd=self.folder) as saving:
+                    wait_until(lambda: any(path.stat().st_size for path in self.folder.iterdir()))
+                    slow.signal(end)
+                    self.assertEqual(saving.wait(200), status)
+                asked = sum("sending database snapshot" in one.log() for one in others)
+                self.assertEqual((asked, self.names()), (0, set()) if status else (1, {"b.db"}))
+
+    def test_a_series_spares_the_quorum_until_the_vanished_member_is_back(self):
+        with Cluster(METASTORE) as cluster:
+            lost, *others = cluster.members
+            lost.kill()
+            cluster.leader(others)
+            (self.folder / "b.db.vanished").touch()
+            self.assertIn("in an earlier run", self.save(others[0], "--keep=1", after=[lost, others[1]], status=3))
+            lost.start()
+            saved = self.save(others[0], "--keep=1", after=[lost, others[1]])["file"]
+            self.assertEqual(self.names(), {saved})
+
+    def test_the_name_has_the_revision_of_the_file(self):
+        for program in METASTORE, etcd_programs(ETCD)[0]:
+            with self.subTest(program), Server(program) as member:
+                http = HttpClient(self, member.endpoint)
+                self.assertEqual(self.save(member)["revision"], 1)
+                http.put_all(["k"])
+                http.call("kv/deleterange", key=b64("k"))
+                http.call("kv/compaction", revision=3, physical=True)
+                self.assertRegex(self.save(member, "--keep=1")["file"], r"-r3\.db$")
+
+    def test_a_file_that_is_older_than_the_read_is_not_saved(self):
+        if not shutil.which("haproxy"):
+            self.skipTest("it needs haproxy")
+        with Server(METASTORE) as current, Server(METASTORE) as stale, contextlib.ExitStack() as stack:
+            HttpClient(self, current.endpoint).put_all(["k"])
+            proxy = types.SimpleNamespace(endpoint=f"{HOST}:{(port := free_ports(1)[0])}")
+            (settings := Path(current.directory, "haproxy.cfg")).write_text(
+                BALANCER.format(proxy.endpoint, current.endpoint, stale.endpoint))
+            stack.callback(stack.enter_context(subprocess.Popen(["haproxy", "-db", "-f", settings])).kill)
+            wait_until(lambda: stack.enter_context(socket.socket()).connect_ex((HOST, port)) == 0)
+            self.assertIn("ends at revision 1, but the cluster had reached 2", self.save(proxy, "--keep=1", status=1))
+            self.assertEqual(self.names(), set())
+            stale.kill()
+            self.assertIn("HTTP status 503", self.save(proxy, status=1))
+
+    def test_under_the_alarm_corrupt_nothing_is_pruned(self):
+        with Cluster(METASTORE) as cluster:
+            blamed, sound, _ = cluster.members
+            http = HttpClient(self, sound.endpoint)
+            good = [http.put_all(["k"]) and self.save(sound, "--keep=2")["file"] for _ in range(2)]
+            alarm = {"memberID": str(int(ids(sound)[blamed.name], 16)), "alarm": "CORRUPT"}
+            http.call("maintenance/alarm", action="ACTIVATE", **alarm)
+            for _ in range(2):
+                self.assertIn("alarm CORRUPT", self.save(sound, "--keep=1", after=[blamed], status=3))
+            self.assertNotIn("sending database snapshot", blamed.log())
+            doubtful = {name for name in self.names() if name.endswith("-r3-doubtful.db")}
+            self.assertTrue(doubtful)
+            self.assertEqual(self.names() - doubtful, {*good, good[1] + ".keep"})
+            self.assertEqual(self.save(blamed)["revision"], 3)
+            http.call("maintenance/alarm", action="DEACTIVATE", **alarm)
+            http.put_all(["k"])
+            http.call("maintenance/alarm", action="ACTIVATE", **alarm | {"alarm": "NOSPACE"})
+            newest = self.save(sound, "--keep=1")["file"]
+            self.assertEqual(self.names() - doubtful, {"b.db", good[1], good[1] + ".keep", newest})
+
+    def test_a_lower_keep_makes_room_on_a_full_volume(self):
+        with Server(METASTORE) as member, small_disk(self, 4) as place:
+            self.folder = Path(place)
+            http = HttpClient(self, member.endpoint)
+            http.put_all(["large"], "v" * 1_200_000)
+            saved = [http.put_all(["k"]) and self.save(member, "--keep=3")["file"] for _ in range(3)]
+            http.put_all(["k"])
+            self.assertIn("No space left", self.save(member, "--keep=3", status=1))
+            self.assertEqual(self.names(), set(saved))
+            newest = self.save(member, "--keep=2")["file"]
+            self.assertEqual(self.names(), {saved[2], newest})
 
     def test_a_data_directory_wins_over_variables(self):
         with Server(METASTORE) as member:

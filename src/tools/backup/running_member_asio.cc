@@ -1,27 +1,19 @@
 #include "tools/backup/running_member_asio.h"
 
 #include <filesystem>
-#include <set>
 
-#include "backup/snapshot_file.h"
-#include "core/base/integer.h"
-#include "core/base/text.h"
-#include "core/proto/rpc.pb.h"
 #include "storage/posix/files_posix.h"
-#include "storage/progress_meter.h"
 #include "storage/whole_files.h"
-#include "tools/client/cluster_client_asio.h"
+#include "tools/backup/backup_series.h"
+#include "tools/backup/backup_source_asio.h"
 #include "tools/terminal/printout.h"
-#include "tools/terminal/progress_lines_posix.h"
 #include "tools/terminal/times_posix.h"
 
 namespace metastore::tools {
 namespace {
 
-port::StorageStatus rename_durably(port::Files& files, const std::string& from, const std::string& to) {
-  const port::StorageStatus status = files.rename(from, to);
-  return status ? files.sync_directory("") : status;
-}
+/// The exit status of a failure after which a job must not run again at once.
+constexpr int must_not_repeat = 3;
 
 /// Returns a new name for the download, and removes those of earlier runs. So a killed run leaves one file at most. An
 /// earlier run that is still under way then fails, and cannot give its name to the incomplete file of this one.
@@ -35,144 +27,93 @@ port::StorageResult<std::string> unfinished_name(port::Files& files, const std::
   return prefix + std::to_string(wall_clock().unix_nanoseconds);
 }
 
-/// The files such as backup-20270102T030405Z-r77.db, for backup.db.
-class BackupSeries {
+port::StorageResult<std::unique_ptr<storage::PosixFiles>> open_folder(const std::string& folder, bool is_exclusive) {
+  auto directory = storage::PosixFiles::open_existing(folder);
+  if (!directory || !is_exclusive) return directory;
+  if (storage::PosixFiles::is_locked(directory.value()->full_path("lock")))
+    return port::StorageError{"another process is using " + folder, "wait until the other backup has finished"};
+  return storage::PosixFiles::open_exclusively(folder);
+}
+
+/// One run of the command.
+class Save {
  public:
-  BackupSeries(port::Files& files, const std::filesystem::path& path)
-      : files_(files), prefix_(path.stem().string() + "-"), extension_(path.extension()) {}
+  /// `kept` is 0 without --keep.
+  Save(ClusterClient& client, port::Files& files, std::filesystem::path path, std::uint64_t kept)
+      : client_(client), files_(files), path_(std::move(path)), kept_(kept) {}
 
-  port::StorageStatus read() {
-    const auto names = files_.list("");
-    if (!names) return names.error();
-    for (const std::string& name : names.value()) {
-      if (const auto revision = revision_in(name)) saved_.emplace(*revision, name);
+  cli::Exit run(const cli::Arguments& flags) {
+    const Printed printed = save();
+    cli::Exit exit = exit_of(flags, printed);
+    const std::string& doubt = source_.doubt();
+    if (source_.has_spared_quorum()) exit.status = must_not_repeat;
+    if (doubt.empty()) return exit;
+    if (kept_ == 0) {
+      if (printed) exit.to_stderr = "metastore: warning: " + doubt + ", so the file may have wrong data\n";
+      return exit;
     }
-    return Done{};
-  }
-
-  /// An empty cluster must not displace the backups of the one that it has replaced. It may reach their revision one
-  /// day, so the last of them gets a mark that protects it.
-  port::StorageStatus admit(std::int64_t revision, const std::string& endpoint) const {
-    if (saved_.empty() || saved_.rbegin()->first <= revision) return Done{};
-    const std::string& last = saved_.rbegin()->second;
-    const port::StorageError fallen{
-        "at " + endpoint + ", the revision has fallen to " + std::to_string(revision) + " since " + last,
-        "nothing was saved or removed. If all members have lost their data, restore them or begin a new series"};
-    const port::StorageStatus marked = storage::write_atomically(files_, mark_of(last), "");
-    return marked ? fallen : fallen.followed_by(". Then: " + marked.error().message());
-  }
-
-  /// Renames the unfinished file, and then removes the oldest ones. Returns its new name.
-  port::StorageResult<std::string> add(const std::string& unfinished, std::int64_t revision, std::uint64_t kept) {
-    std::string time;
-    append_time(time, wall_clock());
-    std::erase_if(time, [](char letter) { return letter == '-' || letter == ':'; });
-    const std::string name = prefix_ + time.substr(0, time.find('.')) + "Z-r" + std::to_string(revision) + extension_;
-    port::StorageStatus status = rename_durably(files_, unfinished, name);
-    if (!status) return status.error();
-    std::erase_if(saved_, [&](const auto& one) { return one.second == name || files_.exists(mark_of(one.second)); });
-    while (status && saved_.size() >= kept) status = files_.remove(saved_.extract(saved_.begin()).value().second);
-    if (!status) return status.error().followed_by(". The snapshot was saved as " + name);
-    return name;
+    const port::StorageStatus marked = series_.mark_last();
+    exit.status = must_not_repeat;
+    exit.to_stderr += "metastore: " + doubt + ", so a new backup may have wrong data; " +
+                      (marked ? "the last earlier backup, if any, is marked with .keep" : marked.error().message()) +
+                      "\n";
+    return exit;
   }
 
  private:
-  static std::string mark_of(const std::string& name) { return name + ".keep"; }
-
-  std::optional<std::int64_t> revision_in(std::string_view name) const {
-    constexpr std::string_view form = "00000000T000000Z-r";
-    if (!name.starts_with(prefix_)) return std::nullopt;
-    name.remove_prefix(prefix_.size());
-    const auto shape = [](char letter) { return letter >= '0' && letter <= '9' ? '0' : letter; };
-    if (!std::ranges::equal(name.substr(0, form.size()), form, {}, shape) || !name.ends_with(extension_))
-      return std::nullopt;
-    return to_integer<std::int64_t>(name.substr(form.size(), name.size() - form.size() - extension_.size()));
+  port::StorageStatus prepare(Revision revision) {
+    if (const port::StorageStatus admitted = series_.admit(revision, client_.endpoint()); !admitted) return admitted;
+    // After --keep was lowered, the download may need the room.
+    return source_.doubt().empty() ? series_.prune_to(kept_) : Done{};
   }
 
+  Printed save() {
+    if (const auto status = kept_ > 0 ? series_.read() : Done{}; !status) return status.error();
+    if (kept_ > 0 && files_.exists(loss_mark_))
+      source_.assume_loss("in an earlier run, which has left the file " + loss_mark_);
+    const auto unfinished = unfinished_name(files_, path_);
+    if (!unfinished) return unfinished.error();
+    Revision revision;
+    const auto fill = [&](port::File& file) -> port::StorageStatus {
+      const port::StorageResult<Revision> fetched = source_.fetch(file);
+      if (!fetched) return fetched.error();
+      revision = fetched.value();
+      return Done{};
+    };
+    port::StorageStatus status = storage::write_complete(files_, unfinished.value(), fill);
+    // Otherwise the next run of a job would crash the next damaged member.
+    if (kept_ > 0 && source_.has_spared_quorum()) {
+      if (const auto marked = storage::write_atomically(files_, loss_mark_, ""); !marked)
+        return status.error().followed_by(". Then: " + marked.error().message());
+    }
+    if (status && kept_ > 0 && files_.exists(loss_mark_)) status = files_.remove(loss_mark_);
+    if (status)
+      status =
+          kept_ > 0 ? add(unfinished.value(), revision) : rename_durably(files_, unfinished.value(), path_.filename());
+    if (!status) return status.error();
+    Printout report{"The file has revision " + std::to_string(revision.value()) + ".\nSnapshot saved at " +
+                    path_.string() + "\n"};
+    report.json.number("revision", revision.value()).string("file", path_.string());
+    return report;
+  }
+
+  port::StorageStatus add(const std::string& unfinished, Revision revision) {
+    const bool is_doubtful = !source_.doubt().empty();
+    const auto name = series_.add(unfinished, revision, wall_clock(), is_doubtful);
+    if (!name) return name.error();
+    path_.replace_filename(name.value());
+    const port::StorageStatus pruned = is_doubtful ? Done{} : series_.prune_to(kept_ - 1);
+    return pruned ? pruned : pruned.error().followed_by(". The snapshot was saved as " + name.value());
+  }
+
+  ClusterClient& client_;
   port::Files& files_;
-  const std::string prefix_;
-  const std::string extension_;
-  std::set<std::pair<std::int64_t, std::string>> saved_;  ///< By revision, because the clock may step back.
+  std::filesystem::path path_;
+  const std::string loss_mark_ = path_.filename().string() + ".vanished";
+  const std::uint64_t kept_;
+  BackupSeries series_{files_, path_.stem(), path_.extension()};  ///< Empty without --keep.
+  BackupSource source_{client_, [this](Revision revision) { return prepare(revision); }};
 };
-
-/// Returns what has failed at the member. `written` gets what has failed here.
-Status<server::CallFailure> download(ClusterClient& client, port::File& file, ProgressLines& progress,
-                                     port::StorageStatus& written) {
-  // A member reads its whole store before it sends the first bytes. Pings tell that from a frozen member, at the rate
-  // of etcdctl, which servers permit.
-  const server::StreamWish wish{.path = "/etcdserverpb.Maintenance/Snapshot",
-                                .period = Duration::seconds(10),
-                                .silence_max = std::max(client.settings().command_timeout, Duration::seconds(300))};
-  std::optional<storage::ProgressMeter> meter;
-  std::uint64_t offset = 0;
-  return client.connection().read_stream(wish, [&](BytesView message) {
-    etcdserverpb::SnapshotResponse part;
-    if (!part.ParseFromArray(message.data(), static_cast<int>(message.size())))
-      written = port::StorageError{foreign_answer().text};
-    const BytesView blob = part.blob();
-    if (written) written = file.write_at(std::exchange(offset, offset + blob.size()), {&blob, 1});
-    if (!meter) meter.emplace(&progress, "downloading", blob.size() + part.remaining_bytes());
-    meter->advance(blob.size());
-    return written.ok();
-  });
-}
-
-port::StorageStatus verify_download(port::File& file, ProgressLines& progress) {
-  if (const port::StorageStatus synced = file.sync(); !synced) return synced;
-  file.drop_cached_pages();
-  auto reader = backup::open_snapshot(file, "the download", backup::HashCheck::required, &progress);
-  if (!reader) return reader.error();
-  const auto status = backup::status_of(std::move(reader).value());
-  if (!status) return status.error();
-  return Done{};
-}
-
-Printed save_from(ClusterClient& client, std::filesystem::path path, std::uint64_t kept) {
-  const std::string folder = path.has_parent_path() ? path.parent_path() : ".";
-  auto directory = storage::PosixFiles::open_existing(folder);
-  // Each run decides by the files that it has found at its start.
-  if (directory && kept > 0) {
-    if (storage::PosixFiles::is_locked(directory.value()->full_path("lock")))
-      return port::StorageError{"another process is using " + folder, "wait until the other backup has finished"};
-    directory = storage::PosixFiles::open_exclusively(folder);
-  }
-  if (!directory) return directory.error();
-  BackupSeries series(*directory.value(), path);
-  if (const auto status = kept > 0 ? series.read() : Done{}; !status) return status.error();
-  ProgressLines progress;
-  etcdserverpb::RangeRequest read;
-  read.set_key("health");
-  read.set_count_only(true);
-  etcdserverpb::RangeResponse current;
-  const auto fill = [&](port::File& file) -> port::StorageStatus {
-    port::StorageStatus written = Done{};
-    // Both calls use one connection, so the snapshot is no older than the read.
-    const auto fetched = client.retry([&]() -> Status<server::CallFailure> {
-      if (auto status = client.call("KV/Range", read, current); !status) return status;
-      written = series.admit(current.header().revision(), client.endpoint());
-      if (written) written = file.truncate(0);
-      return written ? download(client, file, progress, written) : Done{};
-    });
-    if (!fetched) return port::StorageError{client.sentence(fetched.error())};
-    return written ? verify_download(file, progress) : written;
-  };
-  const auto unfinished = unfinished_name(*directory.value(), path);
-  if (!unfinished) return unfinished.error();
-  const std::string& name = unfinished.value();
-  if (const auto status = storage::write_complete(*directory.value(), name, fill); !status) return status.error();
-  const std::int64_t revision = current.header().revision();
-  if (kept > 0) {
-    const auto added = series.add(name, revision, kept);
-    if (!added) return added.error();
-    path.replace_filename(added.value());
-  } else if (const auto status = rename_durably(*directory.value(), name, path.filename()); !status) {
-    return status.error();
-  }
-  Printout report{client.endpoint() + " had reached revision " + std::to_string(revision) + ".\nSnapshot saved at " +
-                  path.string() + "\n"};
-  report.json.number("revision", revision).string("file", path.string());
-  return report;
-}
 
 }  // namespace
 
@@ -191,7 +132,10 @@ cli::Exit save_running_member(cli::Arguments& flags) {
   // A part may hold a whole value.
   ClusterClient client(std::move(settings), 1 << 30);
   if (const auto opened = client.open(); !opened) return cli::failed(opened.error());
-  return exit_of(flags, save_from(client, path, kept));
+  // Each run of a series decides by the files that it has found at its start.
+  const auto folder = open_folder(path.has_parent_path() ? path.parent_path() : ".", kept > 0);
+  if (!folder) return cli::failed(folder.error().message());
+  return Save(client, *folder.value(), path, kept).run(flags);
 }
 
 }  // namespace metastore::tools

@@ -9,18 +9,15 @@
 namespace metastore::tools {
 namespace {
 
-/// Rounds through all endpoints, and the pause between two. Together they outlast an election.
-constexpr std::size_t rounds_max = 10;
 constexpr Duration round_pause = Duration::milliseconds(500);
 
-/// Whether another member, a new token or a later attempt may succeed.
+}  // namespace
+
 bool is_passing(const server::CallFailure& failure) {
   return failure.code == StatusCode::unavailable || failure.code == StatusCode::deadline_exceeded ||
          is(failure, ErrorCode::learner) || is(failure, ErrorCode::too_many_requests) ||
          is(failure, ErrorCode::invalid_auth_token) || is(failure, ErrorCode::auth_old_revision);
 }
-
-}  // namespace
 
 Status<server::CallFailure> ClusterClient::connect() {
   const Url& url = settings_.endpoints[endpoint_];
@@ -45,7 +42,7 @@ Status<server::CallFailure> ClusterClient::sign_in() {
   return known.error();
 }
 
-Status<server::CallFailure> ClusterClient::retry(const Attempt& attempt) {
+Status<server::CallFailure> ClusterClient::retry(const Attempt& attempt, std::size_t rounds) {
   const std::size_t endpoints = settings_.endpoints.size();
   passed_over_.clear();
   for (std::size_t attempts = 1;; ++attempts) {
@@ -56,7 +53,7 @@ Status<server::CallFailure> ClusterClient::retry(const Attempt& attempt) {
     if (status || !is_passing(status.error())) return status;
     client_.reset();
     // A wrong address or a wrong certificate is reported at once.
-    if (attempts == endpoints * (has_answered_ ? rounds_max : 1)) return status;
+    if (attempts == endpoints * (has_answered_ ? rounds : 1)) return status;
     passed_over_.insert_or_assign(endpoint_, status.error());
     endpoint_ = (endpoint_ + 1) % endpoints;
     if (attempts % endpoints == 0) pause(round_pause);

@@ -12,10 +12,14 @@
 namespace metastore::tools {
 
 inline bool is(const server::CallFailure& failure, ErrorCode code) { return failure.text == text(code); }
+/// Whether another member, a new token or a later attempt may succeed.
+bool is_passing(const server::CallFailure& failure);
 inline server::CallFailure foreign_answer() { return {StatusCode::internal, "the answer is not of etcd's API"}; }
 
 class ClusterClient {
  public:
+  /// With their pauses, they outlast an election.
+  static constexpr std::size_t usual_rounds = 10;
   using Attempt = std::function<Status<server::CallFailure>()>;
 
   /// `settings` has its password, if it has a user. `check_member` runs first on each connection.
@@ -24,8 +28,8 @@ class ClusterClient {
 
   /// Reads the certificates. The first attempt connects.
   Status<std::string> open();
-  /// Runs `attempt` with a connection until it succeeds, fails for good, or has failed too often.
-  Status<server::CallFailure> retry(const Attempt& attempt);
+  /// Runs `attempt` with a connection until it succeeds, fails for good, or has failed at each endpoint in all rounds.
+  Status<server::CallFailure> retry(const Attempt& attempt, std::size_t rounds = usual_rounds);
   std::string sentence(const server::CallFailure& failure) const;
   /// The body of an HTTP page of the current endpoint. None if it does not serve that page.
   std::optional<std::string> page(const std::string& target);

@@ -1,0 +1,147 @@
+#include "tools/backup/backup_source_asio.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "backup/snapshot_file.h"
+#include "core/proto/rpc.pb.h"
+#include "storage/progress_meter.h"
+
+namespace metastore::tools {
+namespace {
+
+/// A failed download may have read the whole store, so there are fewer rounds than for other calls.
+constexpr std::size_t download_rounds = 3;
+
+Result<etcdserverpb::ResponseHeader, server::CallFailure> read_linearizably(ClusterClient& client) {
+  etcdserverpb::RangeRequest request;
+  request.set_key("health");
+  request.set_count_only(true);
+  etcdserverpb::RangeResponse response;
+  if (const auto status = client.call("KV/Range", request, response); !status) return status.error();
+  return response.header();
+}
+
+port::StorageResult<Revision> verify_download(port::File& file, ProgressLines& progress) {
+  if (const port::StorageStatus synced = file.sync(); !synced) return synced.error();
+  file.drop_cached_pages();
+  auto reader = backup::open_snapshot(file, "the download", backup::HashCheck::required, &progress);
+  if (!reader) return reader.error();
+  const auto status = backup::status_of(std::move(reader).value());
+  if (!status) return status.error();
+  return status.value().current();
+}
+
+}  // namespace
+
+port::StorageResult<Revision> BackupSource::fetch(port::File& file) {
+  Called fetched = client_.retry([&] { return attempt(file, true); }, download_rounds);
+  // The alarm can blame the wrong member, and that member may have the last copy.
+  if (!fetched && has_avoided_ && is_passing(fetched.error()))
+    fetched = client_.retry([&] { return attempt(file, false); }, 1);
+  if (has_spared_quorum_) {
+    return port::StorageError{"a member has vanished during the backup: " + loss_,
+                              "no other member was asked, because the quorum may need it. To take that risk, name "
+                              "one member alone in --endpoints, without --keep"};
+  }
+  if (!fetched) return port::StorageError{client_.sentence(fetched.error())};
+  if (!written_) return written_.error();
+  // The alarm may have been raised during the download.
+  if (const Called read = client_.retry([this] { return read_alarms(); }); !read && doubt_.empty())
+    doubt_ = "the alarms cannot be read (" + client_.sentence(read.error()) + ")";
+  return revision_;
+}
+
+BackupSource::Called BackupSource::attempt(port::File& file, bool avoids_blamed) {
+  if (!loss_.empty()) {
+    // The cause may be a damaged file, and the next member's may be damaged too.
+    const auto has_spare = has_spare_voter();
+    has_spared_quorum_ = !has_spare || !has_spare.value();
+    if (has_spared_quorum_) return has_spare ? server::CallFailure{StatusCode::aborted, ""} : has_spare.error();
+  }
+  if (Called listed = read_alarms(); !listed) return listed;
+  const auto header = read_linearizably(client_);
+  if (!header) return header.error();
+  if (avoids_blamed && blamed_.contains(header.value().member_id())) {
+    has_avoided_ = true;
+    return server::CallFailure{.text = "the alarm CORRUPT names this member"};
+  }
+  const Revision read(header.value().revision());
+  written_ = file.truncate(0);
+  if (written_) written_ = prepare_(read);
+  if (Called fetched = written_ ? download(file) : Done{}; !fetched || !written_) return fetched;
+  const port::StorageResult<Revision> held = verify_download(file, progress_);
+  if (!held) written_ = held.error();
+  if (held) revision_ = held.value();
+  if (!held || revision_ >= read) return Done{};
+  return server::CallFailure{.text = "the snapshot ends at revision " + std::to_string(revision_.value()) +
+                                     ", but the cluster had reached " + std::to_string(read.value())};
+}
+
+BackupSource::Called BackupSource::read_alarms() {
+  etcdserverpb::AlarmResponse response;
+  if (Called listed = client_.call("Maintenance/Alarm", etcdserverpb::AlarmRequest(), response); !listed) return listed;
+  for (const etcdserverpb::AlarmMember& alarm : response.alarms()) {
+    if (alarm.alarm() == etcdserverpb::CORRUPT) blamed_.insert(alarm.memberid());
+  }
+  if (!blamed_.empty()) doubt_ = "the alarm CORRUPT is raised";
+  return Done{};
+}
+
+BackupSource::Called BackupSource::download(port::File& file) {
+  // A member reads its whole store before it sends the first bytes. Pings tell that from a frozen member, at the rate
+  // of etcdctl, which servers permit.
+  const server::StreamWish wish{.path = "/etcdserverpb.Maintenance/Snapshot",
+                                .period = Duration::seconds(10),
+                                .silence_max = std::max(client_.settings().command_timeout, Duration::seconds(300))};
+  std::optional<storage::ProgressMeter> meter;
+  std::uint64_t offset = 0;
+  const Called read = client_.connection().read_stream(wish, [&](BytesView message) {
+    etcdserverpb::SnapshotResponse part;
+    if (!part.ParseFromArray(message.data(), static_cast<int>(message.size())))
+      written_ = port::StorageError{foreign_answer().text};
+    const BytesView blob = part.blob();
+    if (written_) written_ = file.write_at(std::exchange(offset, offset + blob.size()), {&blob, 1});
+    if (!meter) meter.emplace(&progress_, "downloading", blob.size() + part.remaining_bytes());
+    meter->advance(blob.size());
+    return written_.ok();
+  });
+  if (read) return Done{};
+  const server::CallFailure& failure = read.error();
+  if (is(failure, ErrorCode::compacted))
+    return server::CallFailure{.text = failure.text};
+  // A member that responds with an error of its own is still there.
+  if (is_passing(failure) && !failure.text.starts_with("etcdserver: ")) loss_ = client_.sentence(failure);
+  return failure;
+}
+
+Result<bool, server::CallFailure> BackupSource::has_spare_voter() {
+  etcdserverpb::MemberListResponse list;
+  if (const Called listed = client_.call("Cluster/MemberList", etcdserverpb::MemberListRequest(), list); !listed)
+    return listed.error();
+  std::set<std::uint64_t> silent;
+  for (const etcdserverpb::Member& member : list.members()) {
+    if (!member.islearner()) silent.insert(member.id());
+  }
+  const std::size_t voters = silent.size();
+  const std::vector<Url>& endpoints = client_.settings().endpoints;
+  // A balancer needs several connections to show each of its members.
+  const std::size_t probes = endpoints.size() >= voters ? endpoints.size() : endpoints.size() * 2 * voters;
+  for (std::size_t number = 0; number < probes; ++number) {
+    ClientSettings settings = client_.settings();
+    settings.endpoints = {endpoints[number % endpoints.size()]};
+    ClusterClient probe(std::move(settings), server::BlockingClient::usual_message_bytes_max);
+    const auto ask = [&]() -> Called {
+      const auto header = read_linearizably(probe);
+      if (!header) return header.error();
+      silent.erase(header.value().member_id());
+      return Done{};
+    };
+    if (probe.open() && probe.retry(ask, 1) && voters - silent.size() > voters / 2 + 1) return true;
+  }
+  // The operator has named the only member.
+  return voters == 1 && endpoints.size() == 1;
+}
+
+}  // namespace metastore::tools
