@@ -292,14 +292,20 @@ void Archiver::Reading::run() {
   storage::EngineJobs& jobs = owner.ports_.checkpointer.jobs();
   if (jobs.worker_has_failed) return;
   slice = base->next(*jobs.engine, owner.slice_bytes_);
-  jobs.worker_has_failed = !slice;
 }
 
 void Archiver::on_read() {
-  if (!ports_.checkpointer.jobs().has_succeeded(reading_.slice ? StorageStatus(Done{}) : reading_.slice.error()))
-    return;
+  if (ports_.checkpointer.jobs().is_failure_reported) return;
   reading_.is_busy = false;
   storage::Upkeep& upkeep = ports_.checkpointer.upkeep();
+  if (!reading_.slice) {
+    // The member serves on, and its entries still continue the last base (law 4).
+    ports_.scrub.add_finding(reading_.slice.error());
+    reading_.slice = BaseReader::Slice();
+    upkeep.release();
+    end_base(false);
+    return run();
+  }
   BaseReader::Slice slice = std::exchange(reading_.slice.value(), {});
   const Instant now = ports_.loop.now();
   reads_at_ = now + Duration::microseconds(static_cast<std::int64_t>(replica_.config().limits.upkeep_rest_us));

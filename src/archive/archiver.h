@@ -16,6 +16,7 @@
 #include "core/host/port/executors.h"
 #include "core/replica/replica.h"
 #include "storage/checkpointer.h"
+#include "storage/scrub.h"
 
 namespace metastore::archive {
 
@@ -25,6 +26,7 @@ struct ArchiverPorts {
   port::Directory& directory;
   port::Worker& worker;
   storage::Checkpointer& checkpointer;
+  storage::Scrub& scrub;
   port::Inbox& replica;
   port::Logger& logger;
 };

@@ -63,7 +63,8 @@ struct Rig final : port::Inbox {
   static constexpr RequestId call{1};
 
   explicit Rig(Limits limits = {}, bool has_engine = true)
-      : engine(disk.engines.open().value()), exporter(has_engine ? engine.get() : nullptr, nullptr, *this, 100) {
+      : engine(disk.engines.open().value()),
+        exporter(has_engine ? engine.get() : nullptr, nullptr, nullptr, *this, 100) {
     REQUIRE(disk.restore({Image()}).ok());
     Config config{
         .member = MemberId(7), .cluster = ClusterId(9), .incarnation = Incarnation(2), .name = "m", .limits = limits};

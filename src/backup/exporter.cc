@@ -13,6 +13,7 @@ void Exporter::take(std::vector<BackupStep> steps) {
       continue;
     }
     Call& call = calls_.try_emplace(step.id, *this, step.id).first->second;
+    if (step.expected) call.writer.expect(*step.expected);
     if (step.kind == BackupStep::Kind::rows) {
       ASSERT(call.copy.open().value()->write({{}, std::move(step.rows)}).ok());
     } else if (worker_ != nullptr) {
@@ -29,7 +30,10 @@ void Exporter::Call::run() {
 }
 
 void Exporter::Call::done() {
-  if (!slice) return owner.inbox_.storage_failed(slice.error());
+  if (!slice) {
+    if (owner.scrub_ != nullptr) owner.scrub_->add_finding(slice.error());
+    return owner.inbox_.post(BackupFailed{id, Bytes::copy_of(slice.error().cause)});
+  }
   const SnapshotWriter::Slice read = std::move(slice).value();
   owner.inbox_.post(BackupRead{id, Bytes::copy_of(read.pages), read.remaining_bytes, Bytes::copy_of(read.digest)});
 }

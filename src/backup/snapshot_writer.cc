@@ -7,6 +7,7 @@
 #include "backup/etcd_schema.h"
 #include "backup/snapshot_file.h"
 #include "core/base/assert.h"
+#include "core/host/port/remedy.h"
 #include "core/kv/auth_messages.h"
 #include "core/kv/message.h"
 #include "core/proto/field_numbers.h"
@@ -150,8 +151,13 @@ StorageStatus SnapshotWriter::begin(port::Engine& engine) {
   writer_.end_bucket(buckets::lease);
   if (const Status<std::string> status = image.finish(); !status) return StorageError{status.error()};
   add_buckets(writer_, small_buckets(image));
-  records_.emplace(image.applier->store().current_revision(), image.applier->store().compact_revision());
-  bump_ = image.applier->store().bump_revision();
+  const mvcc::Store& store = image.applier->store();
+  records_.emplace(store.current_revision(), store.compact_revision());
+  if (expected_ &&
+      (expected_->revision != store.current_revision() || expected_->compacted != store.compact_revision()))
+    expected_.reset();
+  encoded_bytes_ = store.encoded_bytes();
+  bump_ = store.bump_revision();
   counter_ = writer_;
   counter_->count_only();
   return Done{};
@@ -162,6 +168,7 @@ void SnapshotWriter::add_record(mvcc::RevisionPair revision, BytesView value) {
   ASSERT(row.has_value());
   BoltWriter& writer = counter_ ? *counter_ : writer_;
   add_bump(writer, bump_, std::exchange(last_added_, revision.main), revision.main);
+  encoded_bytes_ += mvcc::Record::place_bytes + (row->digest ? row->digest->size : row->message.size());
   // Only the counter gets outlines.
   if (row->digest) return writer.count(mvcc::EtcdKey(revision, false).view(), row->digest->size);
   add_change(writer, revision, row->is_tombstone, row->message);
@@ -185,6 +192,8 @@ StorageResult<SnapshotWriter::Slice> SnapshotWriter::next(port::Engine& engine, 
   if (is_pass_over) add_bump(counter_ ? *counter_ : writer_, bump_, std::exchange(last_added_, Revision()));
   if (counter_.has_value()) {
     if (!is_pass_over) return slice;
+    if (expected_ && encoded_bytes_ < expected_->encoded_bytes)
+      return port::damage_error(engine.name() + " is damaged: it lacks a record that the member has in memory");
     counter_->end_bucket(buckets::key);
     slice.pages = counter_->finish();
     remaining_bytes_ = counter_->file_bytes();

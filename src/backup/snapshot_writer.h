@@ -38,6 +38,8 @@ class SnapshotWriter {
     std::string digest;                 ///< The hash of all pages, in the last slice only.
   };
 
+  /// If the engine is at that state, a record that it lacks fails the first pass.
+  void expect(const BackupStep::Expected& store) { expected_ = store; }
   /// Reads about `bytes` of rows. Requires: the last slice has not been returned.
   port::StorageResult<Slice> next(port::Engine& engine, std::size_t bytes);
 
@@ -46,6 +48,8 @@ class SnapshotWriter {
   void add_record(mvcc::RevisionPair revision, BytesView value);
 
   std::optional<RetainedRows> records_;  ///< None before the first call.
+  std::optional<BackupStep::Expected> expected_;
+  std::uint64_t encoded_bytes_ = 0;  ///< Of a store with the records so far.
   Revision bump_;
   Revision last_added_;  ///< In this pass.
   BoltWriter writer_;

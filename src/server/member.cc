@@ -266,9 +266,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   config.run_id = RunId::drawn(drawn[1]);
   config.root_password_hash = authenticator_.hash_root_password();
   announce(options, config, recovery);
-  exporter_ = std::make_unique<backup::Exporter>(recovery.engine.get(),
-                                                 ports_.storage ? ports_.storage->engine_worker.get() : nullptr, host_,
-                                                 config.limits.upkeep_slice_bytes);
+  port::Engine* const engine = recovery.engine.get();
   if (ports_.storage) {
     log_store_ =
         std::make_unique<storage::LogStore>(std::move(recovery.wal), config.limits, *ports_.storage->log_worker, host_);
@@ -285,6 +283,8 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
                                               config.limits, image && image->applier->store().values().has_missing(),
                                               config.seed);
   }
+  exporter_ = std::make_unique<backup::Exporter>(engine, ports_.storage ? ports_.storage->engine_worker.get() : nullptr,
+                                                 scrub_.get(), host_, config.limits.upkeep_slice_bytes);
   peers_.link = std::make_unique<net::PeerLink>(
       net::PeerIdentity{config.member, config.cluster, config.data_id, config.incarnation, config.run_id},
       config.limits, config.seed,
@@ -314,7 +314,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   archiver_ = std::make_unique<archive::Archiver>(
       host_.replica(), options.tuning.archive, options.forces_new_cluster,
       archive::ArchiverPorts{ports_.loop, *ports_.storage->archive, *ports_.storage->archive_worker, *checkpointer_,
-                             host_, ports_.logger});
+                             *scrub_, host_, ports_.logger});
   host_.archive_with(*archiver_);
   return Done{};
 }

@@ -33,6 +33,7 @@ Scrub::Scrub(const ScrubPorts& ports, const Limits& limits, bool checks_values, 
 
 void Scrub::submit() {
   if (ports_.jobs.is_failure_reported) return;
+  if (at_.stage == Stage::small_tables) is_finding_newer_ = false;
   if (at_.stage == Stage::log && (checks_values_ || !choose_segment())) return end_pass();
   ports_.jobs.worker.submit(*this);
 }
@@ -154,8 +155,18 @@ void Scrub::end_pass() {
   if (limits_.scrub_interval_ms > 0) ports_.loop.run_at(timer_, ports_.loop.now() + interval_of(limits_));
   if (std::exchange(checks_values_, false)) return ports_.log.log({{LogLevel::info, "checked all values on disk", {}}});
   ++passes_;
-  if (finding_.has_value() == status_.ok()) ports_.jobs.inbox.post(ScrubEnded{!status_.ok()});
-  finding_ = status_ ? std::nullopt : std::optional(status_.error());
+  if (!status_) return report(status_.error());
+  if (!is_finding_newer_) report(std::nullopt);
+}
+
+void Scrub::add_finding(const port::StorageError& error) {
+  is_finding_newer_ = true;
+  if (finding_ != error) report(error);
+}
+
+void Scrub::report(std::optional<port::StorageError> finding) {
+  if (finding_.has_value() != finding.has_value()) ports_.jobs.inbox.post(ScrubEnded{finding.has_value()});
+  finding_ = std::move(finding);
   if (!finding_) return ports_.log.log({{LogLevel::info, "the scrub found no damage", {}}});
   ports_.log.log({{LogLevel::error, "the scrub found that a restart may fail", {{"error", finding_->message()}}}});
   if (finding_->kind == port::StorageError::Kind::damage) ports_.loop.run_soon(ports_.damage_found);

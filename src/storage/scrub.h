@@ -32,7 +32,9 @@ class Scrub final : private port::Job, private port::RowVisitor {
   Scrub(const ScrubPorts& ports, const Limits& limits, bool checks_values, std::uint64_t seed);
   ~Scrub() { ports_.loop.cancel(timer_); }
 
-  /// What has ended the last pass. None if that found the files whole.
+  /// Takes the failed read of a backup. Only a pass that begins later can clear that finding.
+  void add_finding(const port::StorageError& error);
+  /// None if the last pass found the files whole, and no backup has failed since that pass began.
   const std::optional<port::StorageError>& finding() const { return finding_; }
   std::uint64_t passes() const { return passes_; }
 
@@ -63,6 +65,7 @@ class Scrub final : private port::Job, private port::RowVisitor {
   void submit();
   void done() override;
   void end_pass();
+  void report(std::optional<port::StorageError> finding);
   /// Returns false if the pass has read all segments.
   bool choose_segment();
 
@@ -84,6 +87,7 @@ class Scrub final : private port::Job, private port::RowVisitor {
   std::uint64_t read_bytes_ = 0;  ///< In this slice.
   port::StorageStatus status_ = Done{};
   std::optional<port::StorageError> finding_;
+  bool is_finding_newer_ = false;  ///< Than the beginning of the pass.
   std::uint64_t passes_ = 0;
 };
 

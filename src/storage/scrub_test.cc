@@ -73,5 +73,13 @@ TEST_CASE("the scrub finds segments that are gone, cut or zeroed") {
   CHECK(member.scrub->finding()->kind == port::StorageError::Kind::damage);
 }
 
+TEST_CASE("the finding of a backup outlasts the pass that was under way, and no later one") {
+  Scrubbed member;
+  for (int steps = 0; steps < 3; ++steps) REQUIRE(member.world.step());
+  member.scrub->add_finding({"a row is damaged"});
+  CHECK(member.pass() == "a row is damaged");
+  CHECK(member.pass().empty());
+}
+
 }  // namespace
 }  // namespace metastore::storage::scrub_test

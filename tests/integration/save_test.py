@@ -3,6 +3,7 @@
 import contextlib
 import fcntl
 import json
+import os
 import shutil
 import signal
 import socket
@@ -12,7 +13,7 @@ import unittest
 from pathlib import Path
 
 from tests.integration.http_client import HttpClient, b64
-from tests.integration.servers import HOST, Cluster, Server, etcd_programs, free_ports, ids, small_disk
+from tests.integration.servers import HOST, Cluster, Server, etcd_programs, etcdctl, free_ports, ids, small_disk
 from tests.integration.switchboard import Switchboard
 from tests.leftovers import temporary_directory
 from tests.options import ETCD, METASTORE
@@ -133,6 +134,44 @@ class Save(unittest.TestCase):
             lost.start()
             saved = self.save(others[0], "--keep=1", after=[lost, others[1]])["file"]
             self.assertEqual(self.names(), {saved})
+
+    def damage(self, member, value):
+        file = Path(member.data_directory, "member/db/data.mdb")
+        # A backup begins with a checkpoint.
+        self.save(member)
+        with file.open("r+b") as stream:
+            stream.seek(file.read_bytes().rindex(value.encode()[:40]) + 20)
+            stream.write(b"!")
+
+    def test_a_damaged_member_fails_its_backup_and_serves_on(self):
+        for value in "small" * 10, "large" * 8 + "-" * 100_000:
+            with self.subTest(value[:5]), Cluster(METASTORE) as cluster:
+                *damaged, sound = cluster.members
+                HttpClient(self, sound.endpoint).put_all(["k"], value)
+                for member in damaged:
+                    self.damage(member, value)
+                self.assertRegex(self.save(damaged[0], status=1), "cannot read its database: .* is damaged")
+                self.save(sound, after=damaged)
+                self.assertIn(value.encode(), (self.folder / "b.db").read_bytes())
+                for member in damaged:
+                    http = HttpClient(self, member.endpoint)
+                    self.assertEqual(http.call("kv/range", key=b64("k"))["kvs"][0]["value"], b64(value))
+                    self.assertIn(b"\nmetastore_scrub_failed 1\n", http.request("GET", "/metrics")[1])
+
+    def test_a_page_that_hides_a_row_fails_a_backup_and_a_defragmentation(self):
+        with Server(METASTORE, ["--limits=upkeep_slice_bytes=1000"]) as member:
+            HttpClient(self, member.endpoint).put_all([f"key {number:03}" for number in range(100)], "v" * 40)
+            self.save(member)
+            file = Path(member.data_directory, "member/db/data.mdb")
+            data, page_bytes = file.read_bytes(), os.sysconf("SC_PAGESIZE")
+            # The header of a page has the end of its list of rows.
+            place = data.rindex(b"key 050") // page_bytes * page_bytes + 12
+            with file.open("r+b") as stream:
+                stream.seek(place)
+                stream.write((int.from_bytes(data[place:place + 2], "little") - 2).to_bytes(2, "little"))
+            self.assertIn("it lacks a record", self.save(member, status=1))
+            self.assertIn("it has 99 records of 100", etcdctl(member.endpoint, "defrag")[2])
+            self.assertEqual(etcdctl(member.endpoint, "get", "--prefix", "key")[1].count("key"), 100)
 
     def test_the_name_has_the_revision_of_the_file(self):
         for program in METASTORE, etcd_programs(ETCD)[0]:

@@ -124,7 +124,8 @@ enum class Outcome : std::uint8_t {
   X(unknown_service, not_found, "unknown service", refused)                                                         \
   X(downgrade_needs_revert, invalid_argument,                                                                       \
     "etcdserver: invalid downgrade target version; the way back to etcd is 'metastore revert'", refused)            \
-  X(prefix_full, resource_exhausted, "metastore: prefix quota exceeded", refused)
+  X(prefix_full, resource_exhausted, "metastore: prefix quota exceeded", refused)                                   \
+  X(unreadable_database, data_loss, "metastore: this member cannot read its database", refused)
 
 enum class ErrorCode : std::uint8_t {
 #define METASTORE_ERROR_NAME(name, code, text, outcome) name,

@@ -59,6 +59,8 @@ bool parse(BytesView message, RecordFields& out);
 
 class Record {
  public:
+  static constexpr std::uint64_t place_bytes = 16;  ///< See counted_bytes().
+
   Record() = default;
   explicit Record(char* data) : data_(data) {}
 
@@ -116,8 +118,6 @@ class Record {
   char* data() const { return data_; }
 
  private:
-  static constexpr std::uint64_t place_bytes = 16;
-
   std::int64_t integer(int field) const;
 
   char* data_ = nullptr;

@@ -89,6 +89,7 @@ void Replica::step(const Input& input, Effects& effects) {
       [&](const Expelled&) { parts_.peers.on_expelled(now); },
       [&](const RejoinAsked& event) { parts_.replacements.on_asked(now, event); },
       [&](const BackupRead& event) { parts_.backups.on_read(now, event); },
+      [&](const BackupFailed& event) { parts_.backups.on_failed(event, effects); },
       [&](const ImageStaged& event) { parts_.snapshots.on_staged(event); },
       [&](const ImageInstalled& event) { on_snapshot_installed(event, effects); },
       [&](const Fetched& event) { on_fetched(event, effects); },

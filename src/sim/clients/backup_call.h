@@ -22,6 +22,8 @@ class BackupCall {
 
   /// Whether the call has ended and all of it is checked.
   bool is_over() const { return call_.is_over() && !read_timer_.is_pending(); }
+  /// Requires: is_over().
+  const std::optional<std::string>& error() const { return call_.error(); }
 
  private:
   void on_news();

@@ -10,6 +10,7 @@ namespace metastore::sim {
 namespace {
 
 constexpr const char* found_mark = "mark: scrubs that found damage";
+constexpr const char* backup_mark = "mark: backups that failed for damage";
 constexpr const char* scrubbed_mark = "mark: members replaced after a scrub";
 constexpr const char* stopped_mark = "mark: second clusters that stopped by themselves";
 constexpr const char* split_mark = "mark: members replaced after a second cluster";
@@ -127,12 +128,13 @@ void Repairs::see_replacement() {
 
 void Repairs::damage() {
   // The first pass after a start may stop the member.
-  if (victim().is_down() || victim().scrub().passes() == 0) return;
+  if (victim().is_down() || victim().scrub().passes() == 0 || !transports_.of(victim_).is_open()) return;
   passes_ = victim().scrub().passes();
   boots_ = victim().boots();
-  await(&Repairs::see_scrub, "the scrub finds the damage");
-  // The archive and the recorder read rows too.
-  if (!plan_.tuning.archives && plan_.tuning.trace_bytes == 0 && prng_.chance(1, 3))
+  await(&Repairs::see_backup, "a backup of the damaged member ends");
+  backup_.emplace(stage_, transports_.of(victim_), Duration(), victim().status().applied_index, restored_);
+  // The recorder reads rows too.
+  if (plan_.tuning.trace_bytes == 0 && prng_.chance(1, 2))
     return victim().disks().damage_last_row(prng_.chance(1, 2) ? Table::records : Table::members);
   const std::vector<std::string> segments = victim().disks().segments();
   const std::string& path = segments[prng_.chance(1, 3) ? segments.size() - 1 : prng_.below(segments.size())];
@@ -140,9 +142,20 @@ void Repairs::damage() {
   victim().disks().damage({path, prng_.below(written), static_cast<unsigned>(prng_.below(8))});
 }
 
+void Repairs::see_backup() {
+  if (!backup_->is_over()) return;
+  if (backup_->error().value_or("").find(text(ErrorCode::unreadable_database)) != std::string::npos) {
+    counts_.add(backup_mark, 1);
+    if (!victim().is_down() && victim().boots() == boots_ && !victim().scrub().finding())
+      return fail("the damage that has failed a backup is no finding of the scrub");
+  }
+  backup_.reset();
+  await(&Repairs::see_scrub, "the scrub finds the damage");
+}
+
 void Repairs::see_scrub() {
   if (victim().is_down() || victim().boots() != boots_) {
-    if (!victim().was_replaced(victim_id_)) return fail("it stops for damage that only its scrub can know");
+    if (!victim().was_replaced(victim_id_)) return fail("it stops for damage that only its scrub or a backup can know");
   } else if (!victim().scrub().finding()) {
     // The first pass may have been beyond the place.
     if (victim().scrub().passes() < passes_ + 2) return;
@@ -280,6 +293,7 @@ void Repairs::count(Counts& counts) const {
   };
   const Tuning& tuning = plan_.tuning;
   add(plan_.ends_with_scrub, found_mark);
+  add(plan_.ends_with_scrub, backup_mark);
   add(plan_.ends_with_scrub && tuning.rejoins, scrubbed_mark);
   add(plan_.ends_with_second_cluster && plan_.members == 1, stopped_mark);
   add(plan_.ends_with_second_cluster, split_mark);

@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 
+#include "sim/clients/backup_call.h"
 #include "sim/faults/disk_losses.h"
 #include "sim/faults/fault_context.h"
 #include "sim/faults/partitions.h"
@@ -38,6 +39,7 @@ class Repairs final : private FaultContext, private port::Task {
 
   void begin_next();
   void damage();
+  void see_backup();
   void see_scrub();
   void see_mended();
   void grow();
@@ -74,11 +76,13 @@ class Repairs final : private FaultContext, private port::Task {
   MemberId victim_id_;
   std::size_t voters_ = 0;
   bool is_replaceable_ = false;
-  std::uint64_t passes_ = 0;       ///< Of the victim's scrub, before the damage.
-  std::set<MemberId> suspects_;    ///< The members that must get the alarm CORRUPT.
-  bool may_get_majority_ = false;  ///< If the member that is down came back.
-  std::uint64_t boots_ = 0;        ///< Of the victim, before the fault.
-  std::string_view cause_;         ///< The mark of the replacement under way.
+  std::uint64_t passes_ = 0;          ///< Of the victim's scrub, before the damage.
+  std::set<MemberId> suspects_;       ///< The members that must get the alarm CORRUPT.
+  bool may_get_majority_ = false;     ///< If the member that is down came back.
+  std::uint64_t boots_ = 0;           ///< Of the victim, before the fault.
+  std::string_view cause_;            ///< The mark of the replacement under way.
+  std::optional<BackupCall> backup_;  ///< Of the damaged victim.
+  std::uint64_t restored_ = 0;
   Counts counts_;
 };
 

@@ -13,6 +13,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/memory.h"
+#include "core/host/port/remedy.h"
 #include "storage/disk_reserve.h"
 #include "storage/lmdb/engine_check_lmdb.h"
 #include "storage/lmdb/environment_lmdb.h"
@@ -434,10 +435,30 @@ class EngineLmdb final : public port::Engine {
   }
 
   /// Returns why the copy has not replaced the file, if so.
+  StorageResult<std::uint64_t> count_records() const {
+    const StorageResult<Opened> opened = open();
+    if (!opened) return opened.error();
+    Transaction transaction;
+    if (const int code = transaction.begin(*opened.value().environment, MDB_RDONLY); code != 0)
+      return failed("read", path_, code);
+    return rows(opened.value(), transaction).count(Table::records);
+  }
+
+  StorageStatus compare_with_copy() const {
+    const StorageResult<std::uint64_t> written = count_records();
+    const StorageResult<std::uint64_t> copied = copy_->engine->count_records();
+    if (!written || !copied) return (written ? copied : written).error();
+    if (copied.value() == written.value()) return Done{};
+    return damaged(path_,
+                   "it has " + std::to_string(copied.value()) + " records of " + std::to_string(written.value()));
+  }
+
   StorageResult<std::string> end_copy() {
     if (copy_->status) keep_copy_if(copy_->engine->write({}));
     // The new file is checked as at boot before it replaces the old one.
     if (copy_->status) keep_copy_if(copy_->engine->check());
+    // The copy has its own counts, so no start would notice that it lacks a row.
+    if (copy_->status) keep_copy_if(compare_with_copy(), port::replace_member);
     if (copy_->status) keep_copy_if(files_.rename(file_before, engine_file));
     StorageStatus status = std::exchange(copy_, nullptr)->status;
     if (!status) return status.error().message();

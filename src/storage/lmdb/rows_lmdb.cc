@@ -25,9 +25,10 @@ StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port
   MDB_val key = to_value(visitor.first_key());
   MDB_val item{};
   BytesView last;
-  while (true) {
+  const bool is_whole = key.mv_size == 0;
+  for (std::uint64_t rows = 0;; ++rows) {
     const int code = last.empty() && key.mv_size > 0 ? cursor.seek(key, item) : cursor.next(key, item);
-    if (code == MDB_NOTFOUND) return Done{};
+    if (code == MDB_NOTFOUND) return is_whole ? check_count(table, rows) : Done{};
     if (code != 0) return failed("read", path_, code);
     const BytesView row = to_view(key);
     if (row <= last) return damaged(path_, describe_row(table, row) + " is in the wrong place");
@@ -43,6 +44,20 @@ StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port
     if (found.items > bound.items) return damaged(path_, "it has more rows than were written");
     if (const StorageStatus status = visitor.row(row, whole.value()); !status || !visitor.wants_more()) return status;
   }
+}
+
+StorageResult<std::uint64_t> Rows::count(Table table) const {
+  MDB_stat figures{};
+  const int code = ::mdb_stat(transaction_.get(), handles_.of(table), &figures);
+  if (code != 0) return failed("read", path_, code);
+  return std::uint64_t{figures.ms_entries};
+}
+
+StorageStatus Rows::check_count(Table table, std::uint64_t found) const {
+  const StorageResult<std::uint64_t> written = count(table);
+  if (!written) return written.error();
+  if (found == written.value()) return Done{};
+  return damaged(path_, "a table has " + std::to_string(found) + " rows of " + std::to_string(written.value()));
 }
 
 StorageResult<std::optional<HeadItem>> Rows::head(Table table, BytesView key) const {

@@ -28,6 +28,10 @@ class Rows {
   port::StorageStatus read(Table table, Summary& found, const Summary& bound, port::RowVisitor& visitor,
                            BytesView end = {});
 
+  /// LMDB's count of the table's rows. A damaged page can hide some of them from read().
+  port::StorageResult<std::uint64_t> count(Table table) const;
+  port::StorageStatus check_count(Table table, std::uint64_t found) const;
+
   /// The checked value of the row with this head. It is valid until the next call. Adds its parts to `found`.
   port::StorageResult<BytesView> value(Table table, BytesView key, const HeadItem& head, Summary& found);
   /// Checks the pieces of a record's message against its hash, without a copy.

@@ -109,7 +109,7 @@ BackupSource::Called BackupSource::download(port::File& file) {
   });
   if (read) return Done{};
   const server::CallFailure& failure = read.error();
-  if (is(failure, ErrorCode::compacted))
+  if (failure.text.starts_with(text(ErrorCode::unreadable_database)) || is(failure, ErrorCode::compacted))
     return server::CallFailure{.text = failure.text};
   // A member that responds with an error of its own is still there.
   if (is_passing(failure) && !failure.text.starts_with("etcdserver: ")) loss_ = client_.sentence(failure);

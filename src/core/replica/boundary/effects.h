@@ -110,13 +110,22 @@ struct PasswordCheck {
 struct BackupStep {
   enum class Kind : std::uint8_t {
     rows,  ///< Keep these rows, because there is no engine to read them from.
-    read,  ///< Make the next slice of the file. Answered by BackupRead.
+    read,  ///< Make the next slice of the file. Answered by BackupRead or BackupFailed.
     drop,  ///< The call is over.
   };
   Kind kind = Kind::read;
   RequestId id;
   Bytes rows = {};
+  /// The store of the checkpoint, in the first read of an engine. It shows whether the engine hides a record.
+  struct Expected {
+    Revision revision;
+    Revision compacted;
+    std::uint64_t encoded_bytes = 0;
+    bool operator==(const Expected&) const = default;
+  };
+  std::optional<Expected> expected = {};
   bool operator==(const BackupStep&) const = default;
+  // No decision depends on expected.
   METASTORE_FIELDS(kind, id, rows);
 };
 

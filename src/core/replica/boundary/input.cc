@@ -67,6 +67,9 @@ struct EventDescriber {
   std::string operator()(const BackupRead& event) {
     return "backup #" + std::to_string(event.id.value()) + ": " + std::to_string(event.pages.size()) + " bytes read";
   }
+  std::string operator()(const BackupFailed& event) {
+    return "backup #" + std::to_string(event.id.value()) + ": the read failed";
+  }
   std::string operator()(const ImageInstalled& event) { return "image " + std::to_string(event.image) + " installed"; }
   std::string operator()(const PasswordChecked& event) {
     return "password of login " + std::to_string(event.login) + ": " +

@@ -70,7 +70,7 @@ struct LinkChanged {
   METASTORE_FIELDS(peer, is_blocked, is_probed);
 };
 
-/// A pass of the scrub has had another result than the one before.
+/// The scrub has got a finding, or has lost it.
 struct ScrubEnded {
   bool has_finding = false;
   bool operator==(const ScrubEnded&) const = default;
@@ -245,6 +245,14 @@ struct BackupRead {
   METASTORE_FIELDS(id, pages, remaining_bytes, digest);
 };
 
+/// The engine could not read the next slice for a Snapshot call.
+struct BackupFailed {
+  RequestId id;
+  Bytes cause = {};  ///< For the client.
+  bool operator==(const BackupFailed&) const = default;
+  METASTORE_FIELDS(id, cause);
+};
+
 /// The messages of a Fetch, in its order. Each has its digest, or is empty if the engine has no such row.
 struct Fetched {
   std::uint64_t id = 0;
@@ -264,7 +272,7 @@ using Event = Variant<Woken, Stopping, Envelope, LogWritten, ClientRequest, Batc
                       StreamRequestsEnded, StreamDrained, StreamClosed, CheckpointWritten, Defragmented, PeerConnected,
                       PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled, PasswordChecked, BackupRead,
                       RequestCanceled, MemoryCharged, Fetched, ConnectionFull, RejoinAsked, MemoryResized, EntriesRead,
-                      PeerReported, LinkChanged, ScrubEnded>;
+                      PeerReported, LinkChanged, ScrubEnded, BackupFailed>;
 
 struct Input {
   Instant now;

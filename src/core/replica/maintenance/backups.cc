@@ -41,6 +41,13 @@ void Backups::on_read(Instant now, const BackupRead& slice) {
   backup.rests_until = now + Duration::microseconds(static_cast<std::int64_t>(state_.config.limits.upkeep_rest_us));
 }
 
+void Backups::on_failed(const BackupFailed& failed, Effects& effects) {
+  backups_.at(failed.id).is_reading = false;
+  if (!is_open(failed.id)) return;
+  calls_.end_stream(failed.id, ErrorCode::unreadable_database, effects);
+  effects.stream_ends.back().detail = failed.cause;
+}
+
 void Backups::on_drained(const StreamDrained& drained) {
   if (const auto found = backups_.find(drained.id); found != backups_.end()) {
     found->second.cursor.on_drained(drained.bytes);
@@ -102,6 +109,9 @@ void Backups::begin_waiting(Instant now, Effects& effects) {
                                  "sending database snapshot to client",
                                  {{"revision", state_.store().current_revision().value()}}});
     advance(now, id, backup, effects);
+    if (!backup.is_reading || state_.applier->is_half_applied()) continue;
+    const mvcc::Store& store = state_.store();
+    effects.backup_steps.back().expected = {store.current_revision(), store.compact_revision(), store.encoded_bytes()};
   }
 }
 

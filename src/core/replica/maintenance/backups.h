@@ -25,6 +25,7 @@ class Backups {
 
   void begin(Instant now, const StreamRequest& request, Effects& effects);
   void on_read(Instant now, const BackupRead& slice);
+  void on_failed(const BackupFailed& failed, Effects& effects);
   void on_drained(const StreamDrained& drained);
   /// The call has got a grant.
   void produce(RequestId id, Effects& effects);
