@@ -333,9 +333,15 @@ def backups(release: Release, options: argparse.Namespace) -> None:
     if not release.kubectl("get", "persistentvolumeclaim", release.backups, "--ignore-not-found"):
         raise Failure("this release has no scheduled backups")
     with release.job(release.backups) as job:
-        sizes = {name: size for name, size in job.names(BACKUPS).items() if name.endswith(".db")}
-        if not options.file:
-            print("".join(f"{name}\t{sizes[name]}\n" for name in sorted(sizes)), end="")
+        sizes = {name: size for name, size in job.names(BACKUPS).items() if ".db" in name}
+        if options.remove:
+            if missing := set(options.remove) - set(sizes):
+                raise Failure(f"there is no {', '.join(sorted(missing))}; nothing was removed")
+            for name in options.remove:
+                job.run("pod", "remove", f"{BACKUPS}/{name}")
+        elif not options.file:
+            shown = [name for name in sorted(sizes) if options.all or name.endswith(".db")]
+            print("".join(f"{name}\t{sizes[name]}\n" for name in shown), end="")
         elif options.file.name not in sizes:
             raise Failure(f"there is no backup {options.file.name}")
         else:
@@ -409,8 +415,11 @@ def parse_arguments() -> argparse.Namespace:
     command = add(restore, "replace the data of all members with a snapshot, and keep the former data")
     command.add_argument("file", type=Path)
     command.add_argument("--bump-revision", type=int, help="by default, a billion above the file and the last restore")
-    command = add(backups, "list the scheduled backups with their sizes, or fetch one")
-    command.add_argument("file", type=Path, nargs="?", help="a name from the list, to fetch that backup")
+    command = add(backups, "list the scheduled backups with their sizes, fetch one, or remove some")
+    choice = command.add_mutually_exclusive_group()
+    choice.add_argument("file", type=Path, nargs="?", help="a name from the list, to fetch that backup")
+    choice.add_argument("--all", action="store_true", help="also list marks and unfinished downloads")
+    choice.add_argument("--remove", nargs="+", metavar="NAME", help="delete these files from the volume")
     command = add(save, "save a snapshot from a member's files, in a cluster that does not serve")
     command.add_argument("file", type=Path)
     command.add_argument("--salvage", action="store_true", help="save what is left of damaged files")

@@ -64,9 +64,13 @@ StorageStatus list_files(const Operands& operands, bool as_json) {
 StorageStatus remove_leftover(const Operands& operands, bool as_json) {
   constexpr std::array marks = {".former-", ".restoring", ".damaged-", ".outdated-", ".removed-", "kept-"};
   const std::string name = fs::path(operands[0]).filename();
-  if (std::ranges::none_of(marks, [&](const char* mark) { return name.find(mark) != std::string::npos; }))
-    return StorageError{operands[0] + " does not end in the name of a kept trace, or of files that were put aside"};
+  const auto has = [&](const char* mark) { return name.find(mark) != std::string::npos; };
   std::error_code error;
+  const bool is_backup = (name.ends_with(".db") || name.ends_with(".db.keep") || name.ends_with(".db.vanished") ||
+                          has(".db.unfinished-")) &&
+                         !fs::is_directory(operands[0], error);
+  if (!is_backup && std::ranges::none_of(marks, has))
+    return StorageError{operands[0] + " is no backup, no kept trace, and none of the files that were put aside"};
   const std::uintmax_t count = fs::remove_all(operands[0], error);
   if (error) return StorageError{"cannot remove " + operands[0] + ": " + error.message()};
   print(as_json,

@@ -47,6 +47,18 @@ class PodCommands(unittest.TestCase):
         self.metastore("pod remove data.former-1")
         self.assertEqual(["data", "data.former-2"], sorted(path.name for path in self.folder.glob("data*")))
 
+    def test_a_backup_is_removed_by_its_name(self):
+        names = "old-20270102T030405Z-r7.db", "old-20270102T030405Z-r7.db.keep", "old.db.unfinished-1.part"
+        for name in names:
+            (self.folder / name).touch()
+        for name in names:
+            self.assertTrue((self.folder / name).exists())
+            self.metastore(f"pod remove {name}")
+        self.assertEqual([], list(self.folder.glob("old*")))
+        (self.folder / "directory.db").mkdir()
+        for path in "directory.db", "data/member/snap/db", "data/member/db/data.mdb":
+            self.metastore(f"pod remove {path}", status=1)
+
     def test_each_request_for_a_trace_gets_a_new_copy(self):
         for value in "the first value", "the second value":
             self.assertEqual(0, etcdctl(self.member.endpoint, "put", "k", value)[0])

@@ -46,10 +46,11 @@ backup:
   enabled: false
   schedule: "0 */6 * * *"
   keep: 8
-  # It needs room for one file more than `keep`.
+  # It needs room for one file more than `keep`, and for marked files and other series. The install notes warn if a
+  # store at its quota does not fit.
   size: 16Gi
   className: ""
-  # The names of the files begin with it. Files of another series are never removed.
+  # The names of the files begin with it. Only `incident.py backups --remove` deletes files of another series.
   series: backup
   deadlineSeconds: 3600
   # With monitoring.prometheusRule, an alert fires after so long without a success. Allow for two periods of the
