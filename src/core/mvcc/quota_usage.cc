@@ -12,9 +12,9 @@ namespace {
 
 /// A node of the map, and the allocator's rounding of the name.
 constexpr std::uint64_t tally_bytes = 112;
+constexpr std::size_t slot_count = 4'096;
 
-auto find_tally(auto& tallies, BytesView prefix) {
-  const std::uint64_t hash = hash_of(prefix);
+auto find_tally(auto& tallies, BytesView prefix, std::uint64_t hash) {
   for (auto found = tallies.lower_bound(hash); found != tallies.end() && found->first == hash; ++found) {
     if (found->second.prefix == prefix) return found;
   }
@@ -42,7 +42,7 @@ inline BytesView QuotaUsage::Scope::prefix_of(BytesView key) const {
   return slash == BytesView::npos ? BytesView() : BytesView(key.data(), slash + 1);
 }
 
-QuotaUsage::QuotaUsage(const std::vector<QuotaRule>& rules) {
+QuotaUsage::QuotaUsage(const std::vector<QuotaRule>& rules) : slots_(rules.empty() ? 0 : slot_count) {
   for (const QuotaRule& rule : rules) {
     const auto found = std::ranges::find_if(scopes_, [&](const Scope& scope) { return scope.has(rule); });
     (found == scopes_.end() ? scopes_.emplace_back() : *found).rules.push_back(&rule);
@@ -51,7 +51,7 @@ QuotaUsage::QuotaUsage(const std::vector<QuotaRule>& rules) {
 
 void QuotaUsage::add(Scope& scope, BytesView prefix, std::int64_t keys, std::int64_t bytes) {
   if (prefix.empty()) return;
-  auto found = find_tally(scope.tallies, prefix);
+  auto found = find_tally(scope.tallies, prefix, hash_of(prefix));
   if (found == scope.tallies.end()) {
     found = scope.tallies.emplace(hash_of(prefix), Tally{std::string(prefix)});
     memory_bytes_ += tally_bytes + prefix.size();
@@ -112,7 +112,26 @@ bool QuotaUsage::is_replaced(const QuotaRule& rule, BytesView prefix) const {
          });
 }
 
-[[gnu::flatten]] std::optional<QuotaUse> QuotaUsage::exceeded(std::span<const NewKey> keys) const {
+void QuotaUsage::reserve(const Reservation& reservation, std::int64_t count) {
+  const Sums change{.keys = count, .live_bytes = count * reservation.bytes};
+  auto& [place, sums] = slots_[reservation.place % slot_count];
+  if (sums.keys == 0 && !displaced_.contains(reservation.place)) place = reservation.place;
+  if (place == reservation.place) {
+    sums += change;
+  } else if ((displaced_[reservation.place] += change).keys == 0) {
+    displaced_.erase(reservation.place);
+  }
+}
+
+Sums QuotaUsage::reserved_at(std::uint64_t place) const {
+  if (const auto& slot = slots_[place % slot_count]; slot.first == place) return slot.second;
+  const auto found = displaced_.find(place);
+  return found == displaced_.end() ? Sums() : found->second;
+}
+
+[[gnu::flatten]] std::optional<QuotaUse> QuotaUsage::exceeded(std::span<const NewKey> keys,
+                                                              Reservations* needed) const {
+  std::optional<QuotaUse> first;
   for (const Scope& scope : scopes_) {
     BytesView last;
     Sums added;
@@ -121,15 +140,21 @@ bool QuotaUsage::is_replaced(const QuotaRule& rule, BytesView prefix) const {
       if (prefix.empty()) continue;
       if (std::exchange(last, prefix) != prefix) added = {};
       added += {.keys = 1, .live_bytes = key.bytes};
-      const auto found = find_tally(scope.tallies, prefix);
+      const std::uint64_t hash = hash_of(prefix);
+      const auto found = find_tally(scope.tallies, prefix, hash);
+      const std::uint64_t place = hash + static_cast<std::uint64_t>(&scope - scopes_.data());
+      if (needed != nullptr) needed->push_back({place, key.bytes});
+      const Sums in_flight = needed != nullptr ? reserved_at(place) : Sums();
       for (const QuotaRule* rule : scope.rules) {
+        const auto of = [&](const Sums& sums) { return rule->counts_keys ? sums.keys : sums.live_bytes; };
         const std::int64_t used = found == scope.tallies.end() ? 0 : found->second.of(*rule);
-        if (used + (rule->counts_keys ? added.keys : added.live_bytes) > rule->limit && !is_replaced(*rule, prefix))
-          return QuotaUse{rule, prefix, used};
+        const std::int64_t reserved = of(in_flight);
+        if (!first && used + reserved + of(added) > rule->limit && !is_replaced(*rule, prefix))
+          first = {rule, prefix, used, reserved};
       }
     }
   }
-  return std::nullopt;
+  return first;
 }
 
 std::vector<QuotaUse> QuotaUsage::fullest(const QuotaRule& rule, std::size_t limit) const {

@@ -4,12 +4,16 @@
 #ifndef METASTORE_CORE_MVCC_QUOTA_USAGE_H_
 #define METASTORE_CORE_MVCC_QUOTA_USAGE_H_
 
+#include <absl/container/btree_map.h>
+#include <absl/container/inlined_vector.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/mvcc/quota_rule.h"
@@ -21,7 +25,8 @@ namespace metastore::mvcc {
 struct QuotaUse {
   const QuotaRule* rule = nullptr;
   BytesView prefix;
-  std::int64_t used = 0;  ///< In the rule's unit.
+  std::int64_t used = 0;      ///< In the rule's unit.
+  std::int64_t reserved = 0;  ///< Likewise, if reservations were counted.
 };
 
 struct NewKey {
@@ -39,8 +44,19 @@ class QuotaUsage {
   /// Counts the changes of the current revision.
   void on_revision(const Store& store);
 
-  /// A quota that these keys together would exceed.   Requires: they are sorted.
-  std::optional<QuotaUse> exceeded(std::span<const NewKey> keys) const;
+  /// Room in one prefix, for a key that a write in flight may create.
+  struct Reservation {
+    std::uint64_t place = 0;  ///< A hash. A collision can only make a write wait for another one.
+    std::int64_t bytes = 0;
+    METASTORE_FIELDS(place, bytes);
+  };
+  using Reservations = absl::InlinedVector<Reservation, 4>;
+  /// With a `count` of -1, it returns that room.
+  void reserve(const Reservation& reservation, std::int64_t count);
+
+  /// A quota that these keys together would exceed. With `needed`, reservations count too, and it gets those for the
+  /// keys.   Requires: they are sorted.
+  std::optional<QuotaUse> exceeded(std::span<const NewKey> keys, Reservations* needed = nullptr) const;
   /// Up to `limit` prefixes of one of the rules, the fullest first.   Bounds: O(children * log limit).
   std::vector<QuotaUse> fullest(const QuotaRule& rule, std::size_t limit) const;
   /// An estimate that is equal in a replay.
@@ -66,9 +82,13 @@ class QuotaUsage {
   void add(Scope& scope, BytesView prefix, std::int64_t keys, std::int64_t bytes);
   /// Takes the sums of the known prefixes from the index.
   void refresh(const Store& store);
+  Sums reserved_at(std::uint64_t place) const;
   bool is_replaced(const QuotaRule& rule, BytesView prefix) const;
 
   std::vector<Scope> scopes_;
+  /// The reservations of a place are in the slot of its hash, or else in the map, which takes more instructions.
+  std::vector<std::pair<std::uint64_t, Sums>> slots_;
+  absl::btree_map<std::uint64_t, Sums> displaced_;
   std::uint64_t memory_bytes_ = 0;
 };
 

@@ -325,6 +325,7 @@ bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effe
   if (key.has_value()) parts_.health.on_applied(*key);
   if (trail_) trail_->on_applied(entry, key, applied, state_.store(), revision);
   if (parts_.quotas.is_on() && state_.store().current_revision() != revision) parts_.quotas.on_revision();
+  if (parts_.quotas.is_on() && key.has_value()) parts_.quotas.release(*key);
   parts_.space.on_size();
   calls_.watches.on_applied(state_.store());
   if (applied.member_attributes.has_value()) {

@@ -176,7 +176,7 @@ void Router::propose(Instant now, const ClientRequest& client, const kv::Request
           visit([this](const auto& body) { return kv::rewritten_bytes(state_.store(), body); }, request.body()),
       .keeps_values = txn != nullptr && kv::rewritten_bytes(state_.store(), *txn, 1) > 0};
   if (trail_) trail_->proposed.emplace_back(proposal.key, client.id);
-  if (parts_.quotas.is_on() && parts_.quotas.may_exceed(request))
+  if (parts_.quotas.is_on() && !parts_.quotas.admit(proposal.key, request))
     return parts_.quotas.hold({std::move(proposal), is_large(txn)}, request, caller);
   submit(now, std::move(proposal), is_large(txn), effects);
 }

@@ -41,13 +41,20 @@ bool has_key(const kv::Applier& applier, BytesView key) {
   return record && !record.tombstone();
 }
 
-std::optional<mvcc::QuotaUse> exceeded_by(NewKeys& keys, const mvcc::QuotaUsage& usage, const kv::Applier& applier) {
+/// Leaves only the keys that do not exist, sorted.
+void keep_new(NewKeys& keys, const kv::Applier& applier) {
+  const auto exists = [&](const mvcc::NewKey& one) { return has_key(applier, one.key); };
+  keys.erase(std::remove_if(keys.begin(), keys.end(), exists), keys.end());
   // The bytes make it a total order.
   if (keys.size() > 1) std::ranges::sort(keys, {}, [](const auto& one) { return std::pair(one.key, one.bytes); });
-  // Most writes fit even if all their keys are new, which saves the lookups.
-  if (!usage.exceeded(keys)) return std::nullopt;
-  const auto exists = [&](const mvcc::NewKey& one) { return has_key(applier, one.key); };
-  return usage.exceeded({keys.begin(), std::remove_if(keys.begin(), keys.end(), exists)});
+}
+
+/// Of all branches.
+NewKeys new_keys_of(const kv::Request& request, const kv::Applier& applier) {
+  NewKeys keys;
+  add_puts(request.body(), applier.store(), keys);
+  keep_new(keys, applier);
+  return keys;
 }
 
 /// The caller may lack the permission to read the prefix, so the text does not tell how much is used.
@@ -59,15 +66,52 @@ std::string quota_detail(const mvcc::QuotaUse& use) {
 
 }  // namespace
 
-bool PrefixQuotas::may_exceed(const kv::Request& request) const {
+void PrefixQuotas::on_loaded() {
+  on_replaced();
+  for (const auto& [key, reservation] : in_flight_) usage_.reserve(reservation, 1);
+}
+
+bool PrefixQuotas::admit(Waiting::Key key, const kv::Request& request) {
+  Reservations needed;
   if (const auto* put = get_if<kv::PutRequest>(&request.body())) {
-    if (has_key(*state_.applier, put->key)) return false;
-    const mvcc::NewKey key = new_key_of(*put, state_.store());
-    return usage_.exceeded({&key, 1}).has_value();
+    if (has_key(*state_.applier, put->key)) return true;
+    const mvcc::NewKey one = new_key_of(*put, state_.store());
+    if (usage_.exceeded({&one, 1}, &needed)) return false;
+  } else if (usage_.exceeded(new_keys_of(request, *state_.applier), &needed)) {
+    return false;
   }
-  NewKeys keys;
-  add_puts(request.body(), state_.store(), keys);
-  return exceeded_by(keys, usage_, *state_.applier).has_value();
+  reserve(key, needed);
+  return true;
+}
+
+void PrefixQuotas::reserve(Waiting::Key key, const Reservations& needed) {
+  for (const mvcc::QuotaUsage::Reservation& one : needed) {
+    usage_.reserve(one, 1);
+    const bool is_last = in_flight_.empty() || in_flight_.back().key <= key;
+    is_last ? in_flight_.push_back({key, one})
+            : void(in_flight_.insert(std::ranges::upper_bound(in_flight_, key, {}, &InFlight::key), {key, one}));
+  }
+}
+
+void PrefixQuotas::release(Waiting::Key key) {
+  if (in_flight_.empty() || key < in_flight_.front().key) return;
+  const std::size_t before = in_flight_.size();
+  // Writes mostly end in their order.
+  if (in_flight_.front().key == key) {
+    for (; !in_flight_.empty() && in_flight_.front().key == key; in_flight_.pop_front())
+      usage_.reserve(in_flight_.front().reservation, -1);
+  } else {
+    const auto ended = std::ranges::equal_range(in_flight_, key, {}, &InFlight::key);
+    for (const InFlight& one : ended) usage_.reserve(one.reservation, -1);
+    in_flight_.erase(ended.begin(), ended.end());
+  }
+  if (in_flight_.size() == before || deferred_.empty()) return;
+  for (Read& read : std::exchange(deferred_, {})) calls_.reads.gather(std::move(read));
+}
+
+std::vector<PrefixQuotas::Write> PrefixQuotas::take_admitted() {
+  while (has_one_ended()) release(in_flight_.front().key);
+  return std::exchange(admitted_, {});
 }
 
 void PrefixQuotas::hold(Write write, const kv::Request& request, const auth::Caller& caller) {
@@ -83,18 +127,27 @@ bool PrefixQuotas::can_compare(const kv::Request& request) const {
 }
 
 void PrefixQuotas::decide(const Read& read, Effects& effects) {
-  const mvcc::Store& store = state_.store();
+  const NewKeys possible = new_keys_of(read.request, *state_.applier);
   NewKeys keys;
   if (can_compare(read.request)) {
-    for (const kv::PutRequest& put : state_.applier->puts_of(read.request)) keys.push_back(new_key_of(put, store));
+    for (const kv::PutRequest& put : state_.applier->puts_of(read.request))
+      keys.push_back(new_key_of(put, state_.store()));
+    keep_new(keys, *state_.applier);
   } else {
-    add_puts(read.request.body(), store, keys);
+    keys = possible;
   }
-  auto held = held_.extract(read.key);
-  if (const auto full = exceeded_by(keys, usage_, *state_.applier); !full) {
-    admitted_.push_back(std::move(held.mapped()));
-  } else if (const auto id = calls_.waiting.take(read.key)) {
-    effects.replies.push_back({*id, ErrorCode::prefix_full, Bytes::copy_of(quota_detail(*full))});
+  Reservations needed;
+  if (const auto full = usage_.exceeded(keys)) {
+    if (const auto id = calls_.waiting.take(read.key))
+      effects.replies.push_back({*id, ErrorCode::prefix_full, Bytes::copy_of(quota_detail(*full))});
+  } else if (const auto tight = usage_.exceeded(possible, &needed); tight && tight->reserved > 0) {
+    // Those writes can also change its branch.
+    deferred_.push_back(read);
+  } else {
+    needed.clear();
+    usage_.exceeded(keys, &needed);
+    reserve(read.key, needed);
+    admitted_.push_back(std::move(held_.extract(read.key).mapped()));
   }
 }
 

@@ -65,6 +65,22 @@ TEST_CASE("a follower that has missed a delete does not refuse a new key") {
   CHECK(cluster.run_until([&] { return cluster.answer<etcdserverpb::PutResponse>(follower, 4).has_value(); }));
 }
 
+TEST_CASE("writes in flight count, and one that fails leaves its room to a later one") {
+  testing::Cluster cluster(3, with_one_key_a_child());
+  cluster.begin();
+  const std::uint64_t member = cluster.follower();
+  etcdserverpb::PutRequest failing;
+  failing.set_key("/a/1");
+  failing.set_lease(7);
+  cluster.ask(member, 1, kv::Method::put, Bytes::copy_of(failing.SerializeAsString()));
+  cluster.ask(member, 2, kv::Method::put, testing::put("/a/2", ""));
+  cluster.ask(member, 3, kv::Method::put, testing::put("/a/3", ""));
+  cluster.run(Duration::milliseconds(500));
+  CHECK(cluster.at(member).error(1) == ErrorCode::lease_not_found);
+  CHECK(cluster.answer<etcdserverpb::PutResponse>(member, 2).has_value());
+  CHECK(cluster.at(member).error(3) == ErrorCode::prefix_full);
+}
+
 TEST_CASE("a nested comparison with a value on disk decides whether a quota refuses the transaction") {
   Config config = with_one_key_a_child();
   config.limits.value_cache_bytes = 0;
