@@ -79,8 +79,9 @@ Status<CallFailure> BlockingClient::read_stream(const StreamWish& wish, const st
   if (is_finite) http2_.end(stream);
   Instant reminder_due = loop_.now() + wish.period;
   Instant deadline = loop_.now() + wish.silence_max;
-  for (bool wants_more = true; wants_more;) {
-    if (failure_ || loop_.now() >= deadline) return failure();
+  bool wants_more = true;
+  while (wants_more && loop_.now() < deadline) {
+    if (failure_) return failure();
     if (!wait(reminder_due) && !failure_) {
       if (is_finite && std::exchange(is_silent_, true)) return failure();
       is_finite ? http2_.ping() : http2_.send(stream, Bytes::copy_of(wish.reminder));
@@ -98,6 +99,7 @@ Status<CallFailure> BlockingClient::read_stream(const StreamWish& wish, const st
   }
   http2_.cancel(stream, results_);
   results_.clear();
+  if (wants_more) return CallFailure{.text = "no answer in time", .kind = CallFailure::Kind::silent_stream};
   return Done{};
 }
 

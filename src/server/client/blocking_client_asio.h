@@ -1,5 +1,6 @@
 // One gRPC connection to another server, for commands and for the time before the member starts. Each call runs the
-// loop until it has its result or its time is over. After a failure, the connection is not to be used again.
+// loop until it has its result or its time is over. After a failure other than a silent stream, the connection is
+// not to be used again.
 #ifndef METASTORE_SERVER_CLIENT_BLOCKING_CLIENT_ASIO_H_
 #define METASTORE_SERVER_CLIENT_BLOCKING_CLIENT_ASIO_H_
 
@@ -23,7 +24,7 @@ namespace metastore::server {
 void run_for(net::LoopAsio& loop, Duration time);
 
 struct CallFailure {
-  enum class Kind : std::uint8_t { other, closed_by_server };
+  enum class Kind : std::uint8_t { other, closed_by_server, silent_stream };
 
   StatusCode code = StatusCode::unavailable;
   std::string text;

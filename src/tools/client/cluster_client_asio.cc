@@ -4,7 +4,6 @@
 
 #include "core/base/text.h"
 #include "core/proto/rpc.pb.h"
-#include "server/client/page_request.h"
 
 namespace metastore::tools {
 namespace {
@@ -74,18 +73,6 @@ std::string ClusterClient::sentence(std::size_t endpoint, const server::CallFail
   // The errors of a connection attempt begin with the address.
   const std::string place = failure.text.starts_with(address_text(url.host, url.port)) ? "" : to_string(url) + ": ";
   return place + to_notation(failure.text) + (may_lack_tls ? "; does it expect TLS, or a certificate?" : "");
-}
-
-std::optional<std::string> ClusterClient::page(const std::string& target) {
-  const Url& url = settings_.endpoints[endpoint_];
-  net::LoopAsio& loop = networks_.loop();
-  net::StopLoop stop(loop);
-  server::PageRequest request(loop, networks_.to(url), url,
-                              {target, {}, settings_.dial_timeout, settings_.command_timeout}, stop);
-  while (!request.answer()) loop.run();
-  loop.cancel(stop);
-  if (request.answer()->status != 200) return std::nullopt;
-  return request.answer()->body;
 }
 
 Status<std::string> ClusterClient::open() {

@@ -31,9 +31,8 @@ class ClusterClient {
   /// Runs `attempt` with a connection until it succeeds, fails for good, or has failed at each endpoint in all rounds.
   Status<server::CallFailure> retry(const Attempt& attempt, std::size_t rounds = usual_rounds);
   std::string sentence(const server::CallFailure& failure) const;
-  /// The body of an HTTP page of the current endpoint. None if it does not serve that page.
-  std::optional<std::string> page(const std::string& target);
   void pause(Duration time) { server::run_for(networks_.loop(), time); }
+  Instant now() { return networks_.loop().now(); }
   const ClientSettings& settings() const { return settings_; }
 
   // Within an attempt.

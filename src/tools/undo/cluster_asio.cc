@@ -20,6 +20,7 @@ constexpr std::size_t small_page_bytes = 1 << 20;
 constexpr std::int64_t page_keys_max = 4'096;
 /// How often a watch asks whether it has all events. etcd drops the question while the answer is no.
 constexpr Duration progress_period = Duration::milliseconds(200);
+constexpr Duration progress_wait_max = Duration::seconds(3);
 /// A watch sends nothing while the member searches its history. Five million changes take about a second.
 constexpr Duration search_time_max = Duration::seconds(60);
 
@@ -39,6 +40,13 @@ bool has_sound_watches(std::string_view text) {
   return version >= Version{3, 5, 13} || (version >= Version{3, 4, 31} && version < Version{3, 5, 0});
 }
 
+server::StreamWish watch_of(const etcdserverpb::WatchRequest& request, Duration silence_max) {
+  etcdserverpb::WatchRequest question;
+  question.mutable_progress_request();
+  return {"/etcdserverpb.Watch/Watch", request.SerializeAsString(), question.SerializeAsString(), progress_period,
+          silence_max};
+}
+
 Event event_of(const mvccpb::Event& event) {
   const mvccpb::KeyValue& kv = event.kv();
   if (event.type() == mvccpb::Event::DELETE) return {Revision(kv.mod_revision())};
@@ -54,11 +62,11 @@ void add_compare(const Difference& one, etcdserverpb::Compare::CompareResult res
   compare.set_mod_revision(one.expected.value());
 }
 
-std::optional<bool> has_succeeded(const api::CallResult& txn) {
+std::optional<etcdserverpb::TxnResponse> response_of(const api::CallResult& txn) {
   etcdserverpb::TxnResponse response;
   if (txn.code != StatusCode::ok || !response.ParseFromArray(txn.message.data(), static_cast<int>(txn.message.size())))
     return std::nullopt;
-  return response.succeeded();
+  return response;
 }
 
 void add_write(const Write& write, etcdserverpb::TxnRequest& txn) {
@@ -82,6 +90,7 @@ Cluster::Cluster(ClientSettings settings)
       page_keys_(first_page_keys) {}
 
 Status<server::CallFailure> Cluster::check_version() {
+  reports_progress_.reset();
   etcdserverpb::StatusResponse response;
   const Status<server::CallFailure> status = call("Maintenance/Status", etcdserverpb::StatusRequest(), response);
   // Releases that ask for a permission here are new enough.
@@ -100,7 +109,7 @@ Answer<Revision> Cluster::current_revision(const std::string& key) {
   etcdserverpb::RangeResponse response;
   const auto status = retry([&] { return call("KV/Range", request, response); });
   if (!status) return sentence(status.error());
-  return Revision(response.header().revision());
+  return seen_ = Revision(response.header().revision());
 }
 
 Answer<Page> Cluster::read(const KeySpan& span, Revision revision) {
@@ -154,6 +163,36 @@ Answer<bool> Cluster::may_read(const KeySpan& span) {
   return status.ok();
 }
 
+Status<server::CallFailure> Cluster::search(const KeySpan& span, Revisions wanted, const Selection& selection,
+                                            port::Logger& progress, Changes& changes, Revision& compacted) {
+  const auto is_silence = [](const Status<server::CallFailure>& status) {
+    return !status && status.error().kind == server::CallFailure::Kind::silent_stream;
+  };
+  if (!reports_progress_) {
+    // A member responds at once for a watch that has nothing to catch up. etcd's grpc-proxy drops the question.
+    etcdserverpb::WatchRequest request;
+    request.mutable_create_request()->set_key(span.from);
+    const Instant deadline = now() + progress_wait_max;
+    reports_progress_ = false;
+    const auto status = connection().read_stream(watch_of(request, progress_wait_max), [&](BytesView message) {
+      etcdserverpb::WatchResponse response;
+      // The real watch reports a refusal.
+      reports_progress_ = !response.ParseFromArray(message.data(), static_cast<int>(message.size())) ||
+                          response.watch_id() == -1 || response.canceled();
+      return !*reports_progress_ && now() < deadline;
+    });
+    if (!status && !is_silence(status)) return status;
+  }
+  if (*reports_progress_) return watch(span, wanted, selection, progress, changes, compacted);
+  // Each revision has an event of some key.
+  const std::string all(1, '\0');
+  Status<server::CallFailure> status = watch({all, all}, wanted, selection, progress, changes, compacted);
+  if (status || (is_passing(status.error()) && !is_silence(status))) return status;
+  return server::CallFailure{is_silence(status) ? StatusCode::aborted : StatusCode::unavailable,
+                             "it answers no progress request, like etcd's grpc-proxy, and a watch of all keys fails (" +
+                                 status.error().text + "); give the endpoint of a member"};
+}
+
 Status<server::CallFailure> Cluster::watch(const KeySpan& span, Revisions wanted, const Selection& selection,
                                            port::Logger& progress, Changes& changes, Revision& compacted) {
   const Revision first = wanted.first;
@@ -164,10 +203,7 @@ Status<server::CallFailure> Cluster::watch(const KeySpan& span, Revisions wanted
   create.set_range_end(span.end);
   create.set_start_revision(first.value());
   create.set_fragment(true);
-  etcdserverpb::WatchRequest question;
-  question.mutable_progress_request();
-  const server::StreamWish wish{"/etcdserverpb.Watch/Watch", request.SerializeAsString(), question.SerializeAsString(),
-                                progress_period, std::max(search_time_max, settings().command_timeout)};
+  const server::StreamWish wish = watch_of(request, std::max(search_time_max, settings().command_timeout));
   storage::ProgressMeter searched(&progress, "searching the history",
                                   static_cast<std::uint64_t>(last.value() - first.value()));
   Revision reached = first;
@@ -192,6 +228,7 @@ Status<server::CallFailure> Cluster::watch(const KeySpan& span, Revisions wanted
       if (selection.contains(event.kv().key())) changes.add(event.kv().key(), event_of(event));
       searched.advance(static_cast<std::uint64_t>(revision.value() - std::exchange(reached, revision).value()));
     }
+    if (!response.events().empty() && reached == last && !response.fragment()) return false;
     return response.watch_id() != -1 || response.header().revision() < last.value();
   });
   return refusal ? *refusal : status;
@@ -202,7 +239,7 @@ Step Cluster::read_changes(const Selection& selection, Revision last, port::Logg
     while (changes.end() < last) {
       Revision compacted;
       const Revisions wanted{changes.end().next(), last};
-      const auto status = retry([&] { return watch(span, wanted, selection, progress, changes, compacted); });
+      const auto status = retry([&] { return search(span, wanted, selection, progress, changes, compacted); });
       if (!status) return sentence(status.error());
       if (compacted == Revision()) break;
       // The revision before a change must be readable, so a change at the compacted revision does not count.
@@ -222,25 +259,47 @@ Answer<bool> Cluster::has_lease(LeaseId lease) {
   return response.ttl() >= 0;
 }
 
-Answer<std::optional<std::string>> Cluster::write(std::span<const Write> writes) {
-  using Refusal = std::optional<std::string>;
+Status<server::CallFailure> Cluster::send_once(const Attempt& send, std::string& lost) {
+  return retry([&]() -> Status<server::CallFailure> {
+    if (!lost.empty()) return Done{};
+    Status<server::CallFailure> status = send();
+    if (!status && is_passing(status.error())) lost = sentence(status.error());
+    return status;
+  });
+}
+
+Answer<Outcome> Cluster::write(std::span<const Write> writes) {
   etcdserverpb::TxnRequest request;
   for (const Write& one : writes) add_write(one, request);
   etcdserverpb::TxnResponse response;
-  const auto status = retry([&] { return call("KV/Txn", request, response); });
-  if (status) return response.succeeded() ? Refusal() : Refusal("it has changed meanwhile");
+  std::string lost;
+  const auto status = send_once([&] { return call("KV/Txn", request, response); }, lost);
+  if (status && !lost.empty()) return Outcome{.refusal = {}, .lost = lost};
+  const auto refused = [](std::string reason) { return Outcome{.refusal = std::move(reason), .lost = {}}; };
+  if (status) seen_ = Revision(response.header().revision());
+  if (status) return response.succeeded() ? Outcome() : refused("it has changed meanwhile");
   if (status.error().text.starts_with(text(ErrorCode::prefix_full)))
-    return Refusal(to_notation(status.error().text) + "; delete keys there or raise --prefix-quotas, and run it again");
-  if (is_too_large(status.error())) return Refusal("it is too large for the cluster's --max-request-bytes");
-  if (is(status.error(), ErrorCode::too_many_ops)) return Refusal("the cluster's --max-txn-ops permits no write");
-  if (is(status.error(), ErrorCode::lease_not_found)) return Refusal("its lease has ended meanwhile");
+    return refused(to_notation(status.error().text) + "; delete keys there or raise --prefix-quotas, and run it again");
+  if (is_too_large(status.error())) return refused("it is too large for the cluster's --max-request-bytes");
+  if (is(status.error(), ErrorCode::too_many_ops)) return refused("the cluster's --max-txn-ops permits no write");
+  if (is(status.error(), ErrorCode::lease_not_found)) return refused("its lease has ended meanwhile");
   return "stopped at the key " + to_notation(writes.front().difference.key) + ": " + sentence(status.error());
 }
 
-bool Cluster::takes_windows() {
-  const std::optional<std::string> metrics = page("/metrics");
-  return metrics && metrics->find("\nmetastore_") != std::string::npos &&
-         metrics->find("metastore_prefix_quota_used_ratio") == std::string::npos;
+Answer<Changes> Cluster::settle(const Difference& written, const Selection& selection, port::Logger& progress) {
+  // A read would not wait for an entry that is not committed yet. This goes through the log, and its condition fails.
+  etcdserverpb::TxnRequest request;
+  add_compare({.key = written.key}, etcdserverpb::Compare::LESS, request);
+  request.add_success()->mutable_request_delete_range()->set_key(written.key);
+  etcdserverpb::TxnResponse response;
+  const auto status = retry([&] { return call("KV/Txn", request, response); });
+  if (!status) return "stopped at the key " + to_notation(written.key) + ": " + sentence(status.error());
+  const Revisions since{seen_.next(), Revision(response.header().revision())};
+  Changes changes(std::exchange(seen_, since.last));
+  if (const Step read = read_changes(selection, since.last, progress, changes); !read) return read.error();
+  if (changes.unknown(since))
+    return "a compaction hides whether " + to_notation(written.key) + " and the next keys were written";
+  return changes;
 }
 
 Answer<std::vector<std::optional<bool>>> Cluster::write_each(std::span<const Write> writes) {
@@ -253,16 +312,22 @@ Answer<std::vector<std::optional<bool>>> Cluster::write_each(std::span<const Wri
     requests.push_back(Bytes::copy_of(request.SerializeAsString()));
   }
   std::vector<std::optional<bool>> outcomes(writes.size());
-  bool was_sent = false;
-  const auto status = retry([&]() -> Status<server::CallFailure> {
-    // After a failure, this only connects again. The window may be too large for a slow link.
-    if (std::exchange(was_sent, true)) return Done{};
+  // After a failure, the window is not sent again. It may be too large for a slow link.
+  const auto send = [&]() -> Status<server::CallFailure> {
     const auto results = connection().call_all("/etcdserverpb.KV/Txn", requests, settings().command_timeout);
     if (!results) return results.error();
-    std::ranges::transform(results.value(), outcomes.begin(), has_succeeded);
+    Revision last = seen_;
+    for (std::size_t i = 0; i < writes.size(); ++i) {
+      const auto response = response_of(results.value()[i]);
+      if (results.value()[i].code == StatusCode::permission_denied) outcomes[i] = false;
+      if (response) outcomes[i] = response->succeeded();
+      if (response) last = std::max(last, Revision(response->header().revision()));
+    }
+    if (std::ranges::count(outcomes, std::optional<bool>()) == 0) seen_ = last;
     return Done{};
-  });
-  if (!status) return sentence(status.error());
+  };
+  std::string lost;
+  if (const auto status = send_once(send, lost); !status) return sentence(status.error());
   return outcomes;
 }
 

@@ -1,5 +1,5 @@
 // The running cluster, as `metastore undo` reads and writes it by gRPC. A call that fails for a passing reason is
-// repeated at the next endpoint. That is safe for writes too, because each compares the revisions of its keys.
+// repeated at the next endpoint. A write is not, because a client may have deleted its key again meanwhile.
 #ifndef METASTORE_TOOLS_UNDO_CLUSTER_ASIO_H_
 #define METASTORE_TOOLS_UNDO_CLUSTER_ASIO_H_
 
@@ -36,6 +36,12 @@ struct Write {
   LeaseId lease;  ///< For a key that comes back. A changed key keeps the lease that it has.
 };
 
+/// Of a transaction. It has succeeded if both are empty.
+struct Outcome {
+  std::string refusal;
+  std::string lost;  ///< Why it has no result.
+};
+
 class Cluster : public ClusterClient {
  public:
   /// `settings` has its password, if it has a user.
@@ -50,22 +56,28 @@ class Cluster : public ClusterClient {
   /// Continues `changes` up to the revision `last`. What is compacted, also meanwhile, becomes a gap.
   Step read_changes(const Selection& selection, Revision last, port::Logger& progress, Changes& changes);
   Answer<bool> has_lease(LeaseId lease);
-  /// One transaction. Returns why it was refused, if fewer or other keys might succeed. Other failures are errors.
-  Answer<std::optional<std::string>> write(std::span<const Write> writes);
-  /// Whether the member is MetaStore without --prefix-quotas. Those judge a write before the earlier ones are applied,
-  /// so a window would pass them. etcd reorders concurrent calls, so most of a window would fail.
-  bool takes_windows();
+  /// One transaction. A failure that fewer or other keys would meet too is an error.
+  Answer<Outcome> write(std::span<const Write> writes);
   /// One transaction for each write, all under way at once. Returns whether each has succeeded. That is unknown after
   /// an error, because even the call that fills the store takes effect.
   Answer<std::vector<std::optional<bool>>> write_each(std::span<const Write> writes);
+  /// The changes since the last response, once the writes that the cluster had accepted have their results.
+  Answer<Changes> settle(const Difference& written, const Selection& selection, port::Logger& progress);
 
  private:
+  /// Runs `send` once. After a passing failure, it sets `lost` and connects to the next endpoint.
+  Status<server::CallFailure> send_once(const Attempt& send, std::string& lost);
   Status<server::CallFailure> check_version();
+  /// Watches the span, or all keys if the endpoint cannot tell when a watch has all events.
+  Status<server::CallFailure> search(const KeySpan& span, Revisions wanted, const Selection& selection,
+                                     port::Logger& progress, Changes& changes, Revision& compacted);
   /// Returns early, with the revision in `compacted`, if it meets a compaction.
   Status<server::CallFailure> watch(const KeySpan& span, Revisions wanted, const Selection& selection,
                                     port::Logger& progress, Changes& changes, Revision& compacted);
 
   std::int64_t page_keys_;
+  std::optional<bool> reports_progress_;  ///< Of this connection. None until it is known.
+  Revision seen_;                         ///< All writes without a response come after it.
 };
 
 }  // namespace metastore::tools::undo

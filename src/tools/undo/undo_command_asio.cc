@@ -38,8 +38,7 @@ class Undo {
                             &Undo::skip_later_deletions, &Undo::check_outcome, &Undo::find_warnings}) {
       if (const Step done = (this->*step)(); !done) return cli::failed(done.error());
     }
-    PlanWriter writer(plan_, command_.txn_ops_max,
-                      command_.applies && command_.txn_ops_max == 1 && cluster_.takes_windows());
+    PlanWriter writer(plan_, command_.txn_ops_max);
     cli::Exit exit = preview_and_write(writer);
     if (!command_.writes_json) return exit;
     JsonText json;
@@ -330,7 +329,6 @@ class Undo {
 
   Step write_all(PlanWriter& writer) {
     storage::ProgressMeter progress(&progress_, "writing keys", plan_.writes());
-    Changes meanwhile(now_);
     while (!writer.next().empty()) {
       std::vector<Write> writes;
       for (const Difference* one : writer.next()) {
@@ -339,41 +337,61 @@ class Undo {
         writes.push_back(std::move(write).value());
       }
       if (writer.is_window()) {
-        const Answer<std::vector<bool>> are_written = write_window(writes, meanwhile);
+        const Answer<std::vector<bool>> are_written = write_window(writes);
         if (!are_written) return are_written.error();
         progress.advance(static_cast<std::uint64_t>(std::ranges::count(are_written.value(), true)));
         writer.on_window(are_written.value());
         continue;
       }
-      auto refusal = cluster_.write(writes);
-      if (!refusal) return refusal.error();
-      if (refusal.value() && writes.size() == 1) {
-        // An attempt whose answer was lost may have written it.
-        const Answer<bool> is_there = is_written(writes.front());
-        if (!is_there) return is_there.error();
-        if (is_there.value()) refusal.value().reset();
-      }
-      if (!refusal.value() || writes.size() == 1) progress.advance(writes.size());
-      refusal.value() ? writer.on_refused(*refusal.value()) : writer.on_written();
+      const Answer<Outcome> outcome = write_together(writes);
+      if (!outcome) return outcome.error();
+      const std::string& refusal = outcome.value().refusal;
+      if (refusal.empty() || writes.size() == 1) progress.advance(writes.size());
+      refusal.empty() ? writer.on_written() : writer.on_refused(refusal);
     }
     return Done{};
   }
 
+  /// Sends one transaction until it has a result.
+  Answer<Outcome> write_together(const std::vector<Write>& writes) {
+    for (std::size_t attempts = 1;; ++attempts) {
+      Answer<Outcome> outcome = cluster_.write(writes);
+      if (!outcome) return outcome;
+      if (outcome.value().lost.empty()) {
+        // A client, or an attempt that came late, may have written the same.
+        const bool may_be_there = !outcome.value().refusal.empty() && writes.size() == 1;
+        const Answer<bool> is_there = may_be_there ? is_written(writes.front()) : false;
+        if (!is_there) return is_there.error();
+        return is_there.value() ? Outcome() : outcome;
+      }
+      const Answer<std::vector<bool>> are_written = resolve(writes, std::vector<std::optional<bool>>(writes.size()));
+      if (!are_written) return are_written.error();
+      if (std::ranges::count(are_written.value(), false) == 0) return Outcome();
+      if (attempts == Cluster::usual_rounds * command_.client.endpoints.size())
+        return "stopped at the key " + to_notation(writes.front().difference.key) + ": " + outcome.value().lost;
+    }
+  }
+
+  Answer<std::vector<bool>> write_window(const std::vector<Write>& writes) {
+    const auto outcomes = cluster_.write_each(writes);
+    return outcomes ? resolve(writes, outcomes.value()) : outcomes.error();
+  }
+
   /// The history tells which writes without a response have succeeded. The present would not, because a client may have
   /// deleted such a key again, and must not get it twice.
-  Answer<std::vector<bool>> write_window(const std::vector<Write>& writes, Changes& meanwhile) {
-    const auto outcomes = cluster_.write_each(writes);
-    if (!outcomes) return outcomes.error();
-    if (std::ranges::count(outcomes.value(), std::optional<bool>()) > 0) {
-      const Answer<Revision> now = current_revision();
-      if (!now) return now.error();
-      if (const Step read = cluster_.read_changes(selection_, now.value(), progress_, meanwhile); !read)
-        return read.error();
-    }
+  Answer<std::vector<bool>> resolve(const std::vector<Write>& writes,
+                                    const std::vector<std::optional<bool>>& outcomes) {
+    const auto unknown = std::ranges::find(outcomes, std::optional<bool>());
+    const Answer<Changes> meanwhile =
+        unknown == outcomes.end()
+            ? Changes(now_)
+            : cluster_.settle(writes[static_cast<std::size_t>(unknown - outcomes.begin())].difference, selection_,
+                              progress_);
+    if (!meanwhile) return meanwhile.error();
     std::vector<bool> are_written;
-    for (const std::optional<bool> outcome : outcomes.value()) {
+    for (const std::optional<bool> outcome : outcomes) {
       const Write& write = writes[are_written.size()];
-      const std::span<const Event> events = meanwhile.of(write.difference.key);
+      const std::span<const Event> events = meanwhile.value().of(write.difference.key);
       const Answer<bool> is_there =
           outcome || events.empty() ? outcome.value_or(false) : is_written(write, events.front().revision);
       if (!is_there) return is_there.error();

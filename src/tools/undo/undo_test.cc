@@ -173,9 +173,9 @@ TEST_CASE("a refused key holds up no other, and the order stays") {
 
 TEST_CASE("a window is bounded in calls and bytes, and only its failed writes are repeated") {
   const UndoPlan large = deleted_keys(5, 400'000);
-  CHECK(PlanWriter(large, 1, true).next().size() == 2);
+  CHECK(PlanWriter(large, 1).next().size() == 2);
   const UndoPlan plan = deleted_keys(300, 1);
-  PlanWriter writer(plan, 1, true);
+  PlanWriter writer(plan, 1);
   CHECK(writer.next().size() == window_calls_max);
   std::vector<bool> are_written(window_calls_max, true);
   are_written[7] = are_written[100] = false;

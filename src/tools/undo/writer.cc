@@ -10,8 +10,8 @@ constexpr std::size_t framing_bytes = 64;
 
 }  // namespace
 
-PlanWriter::PlanWriter(const UndoPlan& plan, std::size_t txn_ops_max, bool has_windows)
-    : has_windows_(has_windows), size_max_(has_windows_ ? window_calls_max : txn_ops_max) {
+PlanWriter::PlanWriter(const UndoPlan& plan, std::size_t txn_ops_max)
+    : has_windows_(txn_ops_max == 1), size_max_(has_windows_ ? window_calls_max : txn_ops_max) {
   for (const Difference& one : plan.differences) {
     if (one.verdict == Verdict::write) writes_.push_back(&one);
   }

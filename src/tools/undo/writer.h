@@ -27,7 +27,7 @@ struct Unwritten {
 class PlanWriter {
  public:
   /// `plan` must outlive this.
-  PlanWriter(const UndoPlan& plan, std::size_t txn_ops_max, bool has_windows = false);
+  PlanWriter(const UndoPlan& plan, std::size_t txn_ops_max);
 
   /// The writes of the next transaction or window. Empty at the end.
   std::span<const Difference* const> next() const { return std::span(writes_).subspan(done_, size_); }

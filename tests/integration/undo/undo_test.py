@@ -424,6 +424,41 @@ class Undo(unittest.TestCase):
             self.assertIn("Wrote 300 of 300 keys.", undo.communicate(timeout=120)[0])
         self.assertEqual(self.put("other") - before, 302)
 
+    def test_a_key_that_goes_alone_is_not_repeated_either(self):
+        self.start()
+        keys, flags = self.delete_keys(1)
+        with contextlib.ExitStack() as stack:
+            with Switchboard([], 0.4) as link:
+                endpoints = f"{HOST}:{link.before(self.server.client_port)},{self.server.endpoint}"
+                undo = stack.enter_context(self.launch(*flags, "--command-timeout=60s", ETCDCTL_ENDPOINTS=endpoints))
+                stack.callback(undo.kill)
+                wait_until(lambda: self.http.call("kv/range", key=b64(keys[0])).get("kvs"), 120)
+                undo.send_signal(signal.SIGSTOP)
+            self.delete(*keys)
+            undo.send_signal(signal.SIGCONT)
+            self.assertIn("Wrote 1 of 1 key.", undo.communicate(timeout=120)[0])
+        self.assertEqual(self.records(), [])
+
+    def test_an_undo_passes_a_proxy_that_drops_progress_requests(self):
+        self.start()
+        _, flags = self.delete_keys(3)
+        self.put("other")
+        address = f"{HOST}:{free_ports(1)[0]}"
+        command = [ETCD, "grpc-proxy", "start", f"--listen-addr={address}", f"--endpoints={self.server.endpoint}"]
+        with subprocess.Popen(command, cwd=self.server.directory, stderr=subprocess.DEVNULL) as proxy:
+            try:
+                wait_until(lambda: etcdctl(address, "get", "other")[0] == 0)
+                self.assertIn("Wrote 3 of 3 keys.", self.undo(*flags, ETCDCTL_ENDPOINTS=address))
+            finally:
+                proxy.kill()
+
+    def test_writes_share_syncs_beside_a_prefix_quota(self):
+        self.start("--prefix-quotas=app/=1000keys")
+        _, flags = self.delete_keys(600)
+        self.assertIn("Wrote 600 of 600 keys.", self.undo(*flags))
+        metrics = self.http.request("GET", "/metrics")[1]
+        self.assertLess(int(re.findall(rb"^etcd_disk_wal_write_duration_seconds_count (\d+)", metrics, re.M)[0]), 500)
+
     def test_an_undo_with_tls_and_users_goes_on_after_an_interruption(self):
         ca = Authority(self.enterContext(temporary_directory(prefix="metastore-undo-")))
         for name in "server", "client":
