@@ -153,6 +153,9 @@ class Deployment(Cluster):
     def status(self, member: Server) -> Any:
         return json.loads(self.ctl("endpoint", "status", "-w", "json", at=member))[0]["Status"]
 
+    def revision(self) -> int:
+        return int(json.loads(self.ctl("get", "/", "-w", "json"))["header"]["revision"])
+
     def id_of(self, member: Server) -> str:
         return f"{self.status(member)['header']['member_id']:x}"
 

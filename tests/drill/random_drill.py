@@ -22,6 +22,7 @@ from tests.drill.deployment import Setup, Stuck
 from tests.drill.drill import program
 from tests.drill.random_site import RandomSite
 from tests.drill.schedule import LIBRARIES, Schedule, Step
+from tests.drill.tools import Tools
 from tests.integration.servers import etcd_programs
 from tests.leftovers import temporary_directory
 from tests.options import BUILD, SIMULATOR
@@ -101,6 +102,8 @@ class Run:
             figures[library] += counts
             failures += [f"{library}: {one}" for one in found]
             late += [f"{library}: {one}" for one in judge.needless_expiries(reports[library], history)]
+        failures += self.site.tools.failures(stored)
+        print("  " + ", ".join(f"{count} {what}" for what, count in sorted(self.site.tools.counts.items())), flush=True)
         for checker in self.site.checkers.values():
             checker.finish()
         return failures + late if judges_time else failures
@@ -151,6 +154,8 @@ def run_schedule(settings: argparse.Namespace, schedule: Schedule, server: str, 
                 run = Run(site, schedule)
                 print(f"  Times count from {time.strftime('%T')}.", flush=True)
                 run.start_applications(commands, etcd)
+                # The faults of that library's links also hit the tools.
+                site.tools = Tools(site, settings.metastore, site.open_links(LIBRARIES[0], 0))
                 run.play()
                 return run.failures(figures, judges_time=not settings.sample)
         except (Stuck, AssertionError, subprocess.TimeoutExpired) as error:

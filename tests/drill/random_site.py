@@ -12,6 +12,7 @@ from typing import Any
 
 from tests.drill.application import PREFIX
 from tests.drill.deployment import Deployment, Setup
+from tests.drill.tools import Stored, Tools, keys_in
 from tests.integration.checker import Checker
 from tests.integration.servers import HOST, Server
 from tests.integration.switchboard import Switchboard
@@ -32,6 +33,7 @@ class RandomSite(Deployment):
         self.write("haproxy.pem", "".join((self.folder / f"library.{end}").read_text() for end in ("pem", "key")))
         self.add_switchboard()
         self.links = self.cleanup.enter_context(Switchboard())
+        self.tools: Tools
 
     def use_jwt(self) -> None:
         self.flags.append(f"--auth-token=jwt,priv-key={self.folder}/library.key,sign-method=HS256,ttl=24h")
@@ -88,10 +90,5 @@ class RandomSite(Deployment):
             for _ in range(count):
                 self.loaded.append(int(call("kv/put", key=key, value=value)["header"]["revision"]))
 
-    def revision(self) -> int:
-        return int(json.loads(self.ctl("get", PREFIX, "-w", "json"))["header"]["revision"])
-
-    def stored(self, member: Server, revision: int) -> dict[str, tuple[int, int]]:
-        found = json.loads(self.ctl("get", PREFIX, "--prefix", f"--rev={revision}", "-w", "json", at=member))
-        return {base64.b64decode(one["key"]).decode(): (one["create_revision"], one["mod_revision"])
-                for one in found.get("kvs", [])}
+    def stored(self, member: Server, revision: int) -> Stored:
+        return keys_in(self.ctl("get", PREFIX, "--prefix", f"--rev={revision}", "-w", "json", at=member))

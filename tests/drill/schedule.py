@@ -1,7 +1,7 @@
 """The faults of the random drill, and how a seed draws them.
 
-A schedule has up to four tracks: members, links between members, links of clients, and load. The steps of a track
-follow each other, and the tracks overlap. The seed fixes the steps, but not the timing of real processes."""
+A schedule has up to five tracks: members, links between members, links of clients, load, and tools. The steps of a
+track follow each other, and the tracks overlap. The seed fixes the steps, but not the timing of real processes."""
 
 import dataclasses
 import random
@@ -134,8 +134,12 @@ LOADS = [
     Fault("large values", lambda site, step: site.load(step.number, 12, step.number % 600_000), (1, 1), 4, False),
     Fault("compaction", compact, (1, 1), is_outage=False),
 ]
+TOOLS = [
+    Fault("snapshot save", lambda site, step: site.tools.save(step.number), (1, 1), is_outage=False),
+    Fault("undo", lambda site, step: site.tools.undo(step.number), (2, 2), is_outage=False),
+]
 # Each with its share of the schedules, and its longest pause. Some bugs show only where other faults are absent.
-TRACKS = [(MEMBERS, 1, 15), (PEER_LINKS, 0.5, 40), (CLIENT_LINKS, 0.6, 20), (LOADS, 1, 15)]
+TRACKS = [(MEMBERS, 1, 15), (PEER_LINKS, 0.5, 40), (CLIENT_LINKS, 0.6, 20), (LOADS, 1, 15), (TOOLS, 1, 15)]
 
 
 class Schedule:
