@@ -22,6 +22,9 @@ constexpr std::string_view only_http = "only HTTP is served here; gRPC is served
 /// A shorter pause of reading or writing is not worth a measurement of the socket, unless memory is short.
 constexpr Duration paused_glance = Duration::milliseconds(50);
 
+/// While the member sends its clients away, a new connection of gRPC waits so long for our settings.
+constexpr Duration dismissal_time = Duration::seconds(2);
+
 /// The memory of an idle connection. The buffers of TLS add twice as much.
 constexpr std::uint64_t connection_bytes = 12'288;
 /// The least cost of a request, and of a share of a client that has not made a request yet, in bytes read.
@@ -391,7 +394,7 @@ Instant ClientConnection::silent_at() const {
 Instant ClientConnection::dismissed_at() const {
   // Behind a balancer, its next connection may reach another member. The settings spare grpc-go its back-off.
   const auto* http2 = get_if<Http2Calls>(&protocol_);
-  return http2 != nullptr && http2->withholds_settings() ? opened_at_ + Duration::seconds(2) : Instant::never();
+  return http2 != nullptr && http2->withholds_settings() ? opened_at_ + dismissal_time : Instant::never();
 }
 
 void ClientConnection::set_timer() {
@@ -403,7 +406,13 @@ void ClientConnection::set_timer() {
 void ClientConnection::run() {
   const Instant now = loop_.now();
   if (is_closing_ || admission_ == Admission::refused || holds_alternative<Opening>(protocol_)) return drop();
-  if (now >= dismissed_at()) get_as<Http2Calls>(protocol_).dismiss();
+  if (now >= dismissed_at()) {
+    // grpc-java tries its next address only if a connection ends before our settings (its InternalSubchannel). Without
+    // another address, that makes its back-off grow. So its connections get the settings in every second period.
+    auto& http2 = get_as<Http2Calls>(protocol_);
+    if (http2.is_grpc_java() && opened_at_.nanoseconds() / dismissal_time.nanoseconds() % 2 == 0) return drop();
+    http2.dismiss();
+  }
   if (is_parked) parked_until_ = now;
   if (now >= too_slow_at()) return evict(&Limits::client_deadline_ms, "closed: it has left a request unfinished");
   // An HTTP/1.1 client is silent while it watches or waits for a lock. TCP's keepalive notices if it is gone.

@@ -13,6 +13,7 @@ from tests.waiting import wait_until
 
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])
 GRPC_CORE_PREFACE = PREFACE[:24] + bytes.fromhex("000006 04 00 00000000 fe03 00000001")
+GRPC_JAVA_PREFACE = PREFACE[:24] + bytes.fromhex("000006 04 00 00000000 0003 00000000")
 SETTINGS, PING, GOAWAY = 4, 6, 7
 
 
@@ -68,6 +69,9 @@ class SickMember(unittest.TestCase):
             with self.dial().makefile("rb") as later:
                 frames = later.read()
             self.assertEqual((SETTINGS, bytes([0, 0, 8, GOAWAY]) + bytes(13)), (frames[3], frames[-17:]))
+            first_frames = set()
+            wait_until(lambda: first_frames.add(next(frame_types(self.dial(GRPC_JAVA_PREFACE)), None))
+                       or first_frames == {SETTINGS, None})
             core = self.dial(GRPC_CORE_PREFACE)
             types = frame_types(core)
             self.assertEqual(SETTINGS, next(types))

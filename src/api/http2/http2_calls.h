@@ -70,6 +70,7 @@ class Http2Calls final : public port::CallSink {
   void begin_shutdown() { http2_.begin_shutdown(); }
   /// Whether the client waits for our settings, while the member sends its clients away.
   bool withholds_settings() const { return calls_.sends_away(context_.account) && http2_.is_unused(); }
+  bool is_grpc_java() const { return http2_.is_grpc_java(); }
   void dismiss() {
     http2_.dismiss();
     context_.flush.run();

@@ -136,6 +136,7 @@ class Http2Session final : private http2::TransportUser {
   /// As in Transport.
   void begin_shutdown() { transport_.begin_shutdown(); }
   bool is_unused() const { return transport_.is_unused(); }
+  bool is_grpc_java() const { return transport_.is_grpc_java(); }
   void dismiss() { transport_.dismiss(); }
   void end_shutdown() { transport_.end_shutdown(); }
   bool is_announcing_shutdown() const { return !is_closed_ && transport_.is_announcing_shutdown(); }

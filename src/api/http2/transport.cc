@@ -365,6 +365,7 @@ void Transport::on_settings() {
 
 void Transport::on_setting(Setting setting, std::uint32_t value) {
   if (setting == Setting::grpc_true_binary_metadata) is_grpc_core_ = true;
+  if (setting == Setting::max_concurrent_streams) refuses_streams_ = value == 0;
   if (setting == Setting::header_table_size) encoder_->limit_table(value);
   if ((setting == Setting::enable_push && value > 1) ||
       (setting == Setting::max_frame_size && (value < frame_bytes_max || value >= 1 << 24))) {

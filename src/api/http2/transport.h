@@ -93,6 +93,8 @@ class Transport {
   }
   /// Ends an unused connection by a GOAWAY with last stream 0, so that its client dials again.
   void dismiss();
+  /// Whether the client's settings look like those of grpc-java. Source: its NettyClientHandler.
+  bool is_grpc_java() const { return refuses_streams_ && !is_grpc_core_; }
   bool has_preface() const { return parser_.has_preface(); }
   /// Whether bodies wait for the socket or for the connection's window, and not for their own windows.
   bool has_queued_bodies() const { return !urgent_.empty() || !ordinary_.empty() || !due_.empty(); }
@@ -165,7 +167,8 @@ class Transport {
 
   Shutdown shutdown_ = Shutdown::none;
   bool is_client_leaving_ = false;
-  bool is_grpc_core_ = false;  ///< The client's settings show gRPC's C core, as in Python, C++ and Ruby.
+  bool is_grpc_core_ = false;     ///< The client's settings show gRPC's C core, as in Python, C++ and Ruby.
+  bool refuses_streams_ = false;  ///< They allow us no stream. Other clients only turn pushes off.
   bool is_dismissed_ = false;
   bool has_written_ = false;
   bool has_failed_ = false;
