@@ -116,6 +116,18 @@ class Gateway(WithMember):
         self.http.put_all("a", "x" * 70_000)
         self.assertEqual(len(json.loads(exchange()[1])["result"]["events"]), 1)
         self.assertTrue(json.loads(exchange((0x81, b'{"cancel_request":{}}'))[1])["result"]["canceled"])
+
+        # The size of a large revision's frame is computed before its text exists.
+        self.assertEqual(0, etcdctl(self.server.endpoint, "lease", "grant", "600")[0])
+        lease = etcdctl(self.server.endpoint, "lease", "list")[1].split()[-1]
+        self.assertEqual(0, etcdctl(self.server.endpoint, "put", "b/leased", "", f"--lease={lease}")[0])
+        sizes = [1, 2, 126, 127, 128, 129, 16_383, 16_384, 16_385, *[1_000_000] * 5]
+        for number, size in enumerate(sizes):
+            self.http.put_all([f"b/{number}"], "x" * size)
+        exchange((0x81, b'{"create_request":{"key":"Yg==","range_end":"Yw==","prev_kv":true}}'))
+        self.assertEqual(0, etcdctl(self.server.endpoint, "del", "--prefix", "b")[0])
+        first, text = exchange()
+        self.assertEqual((first, len(json.loads(text)["result"]["events"])), (0x81, len(sizes) + 1))
         self.assertEqual(exchange((0x88, b"")), (0x88, b"\x03\xe8"))
         self.assertEqual(stream.read(), b"")
 
