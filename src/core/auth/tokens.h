@@ -1,6 +1,6 @@
 // The simple tokens that this member knows, by their digests. The log issues a token on all members, but each member
-// forgets it by its own clock, at a restart and when it installs a snapshot. So tokens are neither stored nor hashed,
-// and no applied entry depends on them.
+// forgets it by its own clock, at a restart, and when a snapshot changes the auth revision. So tokens are neither
+// stored nor hashed, and no applied entry depends on them.
 #ifndef METASTORE_CORE_AUTH_TOKENS_H_
 #define METASTORE_CORE_AUTH_TOKENS_H_
 

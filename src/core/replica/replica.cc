@@ -394,6 +394,10 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
   // The snapshot skips the entries that would show the outcome of earlier proposals. These time out at their deadlines.
   parts_.proposals.forget_all();
   image.applier->continue_figures(*state_.applier);
+  // Whatever revokes a token raises the revision.
+  if (const auth::Accounts& accounts = image.applier->accounts();
+      accounts.is_enabled() && accounts.revision() == state_.accounts().revision())
+    image.applier->tokens() = std::move(state_.applier->tokens());
   image.applier->lessor().set_note_interval(state_.config.lease_note_interval());
   state_.applier = std::move(image.applier);
   state_.members = std::move(image.members);

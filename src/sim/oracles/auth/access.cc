@@ -52,7 +52,10 @@ void AccessOracle::on_input(std::uint64_t machine, const Input& input, const Rep
           begin(view, call->second, input.now, request.message.view(), replica);
       },
       [&](const StreamClosed& closed) { end(view, closed.id, input.now, ErrorCode::stopped); },
-      [&](const ImageInstalled&) { view.lost_up_to = applied_; },
+      [&](const ImageInstalled&) {
+        view.skipped[view.applied] = applied_;
+        if (model_at(view.applied).revision() != model_at(applied_).revision()) view.lost_up_to = applied_;
+      },
       [](const auto&) {},
   };
   visit(visitor, input.event);
@@ -153,8 +156,11 @@ bool AccessOracle::may_be_bad(const View& view, const auth::Caller& caller, Inst
   if (caller.kind != CallerKind::token) return caller.kind == CallerKind::bad_token || now >= caller.expires_at;
   if (!model_at(std::max(view.applied, LogIndex(caller.proven_at))).user_of(caller.name.view())) return true;
   const auto use = view.tokens.find(caller.proven_at);
+  const LogIndex issued(caller.proven_at);
+  const auto later = view.skipped.lower_bound(issued);
+  const bool is_skipped = later != view.skipped.begin() && issued <= std::prev(later)->second;
   return use != view.tokens.end() &&
-         (LogIndex(caller.proven_at) <= view.lost_up_to || now > use->second.earliest + token_ttl_);
+         (issued <= view.lost_up_to || is_skipped || now > use->second.earliest + token_ttl_);
 }
 
 void AccessOracle::end(View& view, RequestId id, Instant now, Ruling answer) {

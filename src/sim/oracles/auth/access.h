@@ -52,6 +52,8 @@ class AccessOracle {
   };
   struct View {
     LogIndex lost_up_to;  ///< Tokens of these entries may be lost by a restart or a snapshot.
+    std::map<LogIndex, LogIndex> skipped =
+        {};  ///< Snapshots may have skipped the entries after each key, up to its value.
     LogIndex applied = {};
     std::map<RequestId, Call> calls = {};
     std::map<std::uint64_t, TokenUse> tokens = {};  ///< By the index of their entries.
