@@ -252,6 +252,7 @@ class BlockReader : public Decoder {
 Config read_config(BlockReader& in) {
   // The anchors of those versions lack these fields.
   Config config{.is_before_0_6 = true, .is_before_0_8 = true};
+  config.limits.watch_pinned_bytes_max = 0;
   read_value(in, config);
   return config;
 }

@@ -72,7 +72,7 @@ DEMANDS = {
     "lock_calls_bytes_max": "10,000 calls", "passwords_pending_max": "2,000", "pinned_bytes_max": "one compaction",
     "probe_connections_max": "10", "proposals_pending_max": "50,000", "reads_pending_max": "50,000",
     "resets_a_second": "1,000", "resets_burst_max": "10,000", "streams_max": "100,000", "tokens_max": "50,000",
-    "txn_keys_at_once": "10", "watchers_bytes_max": "300,000 watchers"}
+    "txn_keys_at_once": "10", "watch_pinned_bytes_max": "10 MB", "watchers_bytes_max": "300,000 watchers"}
 EFFECTS = {
     "admission_bytes_max": " with too many requests",
     "checkpoint_waiting_bytes_max": ". Large writes already wait at half of it",

@@ -132,7 +132,7 @@ class OneMember(Case):
         self.assertEqual(explain(self.trace, "--key", "k")[-1]["cause"], "lease_expired")
 
     def test_a_watcher_that_is_not_read_lags_and_loses_events_to_a_compaction(self):
-        server = self.start("--limits=stream_credit_bytes=65536")
+        server = self.start("--limits=stream_credit_bytes=65536,watch_pinned_bytes_max=1")
         address, stream = self.watch(server, "k")
         self.watch(server, "other")
         self.watch(server, "b", range_end=b64("a"))

@@ -6,7 +6,7 @@
 namespace metastore::watch {
 
 Audience::Audience(const mvcc::Store& store, std::span<const mvcc::Record> slice, Revision begin, Watchers& watchers)
-    : store_(store) {
+    : store_(store), oldest_kept_(watchers.oldest_kept(store)) {
   // The sequence of its last watcher identifies a range.
   absl::btree_map<std::uint64_t, std::size_t> places;
   std::vector<const RangeIndex::Range*> ranges;

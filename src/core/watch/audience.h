@@ -42,10 +42,11 @@ class Audience {
   };
 
   mvcc::Record previous(const Change& change, bool is_wanted) const {
-    return previous_of(store_, change.record, is_wanted && change.revision > store_.compact_revision());
+    return previous_of(store_, change.record, is_wanted && change.revision > oldest_kept_);
   }
 
   const mvcc::Store& store_;
+  const Revision oldest_kept_;
   std::vector<Change> changes_;
   std::vector<Group> groups_;
   // The last call of batch_for().

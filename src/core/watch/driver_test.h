@@ -35,7 +35,7 @@ struct Driver {
   }
   void compact(std::int64_t revision) {
     REQUIRE(store.compact(Revision(revision)).ok());
-    while (!store.compact_some(100, hub.pinned())) {
+    while (!hub.may_pin_before(Revision(revision)) && !store.compact_some(100, hub.pinned())) {
     }
     hub.on_applied(store);
   }

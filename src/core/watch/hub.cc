@@ -26,7 +26,7 @@ Hub::Hub(const Limits& limits, ProgressOptions progress, std::uint64_t seed, mvc
       memory_(memory),
       scheduler_(scheduler),
       jitter_(seed, "watch progress"),
-      watchers_(scheduler),
+      watchers_(scheduler, limits.watch_pinned_bytes_max > 0),
       outboxes_(holds),
       surveys_(limits_, watchers_, outboxes_, is_before_0_8_) {}
 
@@ -170,6 +170,7 @@ void Hub::on_applied(const mvcc::Store& store) {
 
 void Hub::on_replaced(const mvcc::Store& store) {
   ASSERT(touched_.empty());
+  watchers_.release_pins_before(mvcc::unpinned);
   surveys_.drop();
   awaits_values_ = false;
   ASSERT(store.current_revision() >= live_revision_);
@@ -195,7 +196,9 @@ Revision Hub::cut_slice(const mvcc::Store& store, Revision begin) {
     return slice_.size() - records_left_out >= limits_.watch_catch_up_records ||
            bytes - bytes_left_out >= limits_.watch_response_bytes;
   };
-  store.history(begin, [&](mvcc::Record record) {
+  const Revision oldest_kept = watchers_.oldest_kept(store);
+  ASSERT(begin >= oldest_kept);
+  store.unfreed_history({begin}, [&](mvcc::Record record) {
     const Revision revision = record.mod_revision();
     // A slice ends between two revisions, because events of one revision are never sent apart.
     if (!slice_.empty() && revision > slice_.back().mod_revision()) {
@@ -208,7 +211,7 @@ Revision Hub::cut_slice(const mvcc::Store& store, Revision begin) {
     }
     if (revision > end) return false;
     slice_.push_back(record);
-    bytes += event_size(record, previous_of(store, record, revision > store.compact_revision()));
+    bytes += event_size(record, previous_of(store, record, revision > oldest_kept));
     return true;
   });
   return end;
@@ -265,6 +268,7 @@ void Hub::offer(const mvcc::Store& store, mvcc::Record record) {
           revision);
     }
     if (watcher.batch == Batch::empty) {
+      if (touched_.empty()) collected_from_ = revision;
       touched_.push_back(&watcher);
       watcher.next = revision;
     }
@@ -431,7 +435,7 @@ void Hub::catch_up(mvcc::Holder pass, const mvcc::Store& store, const kv::Header
   for (Watcher* watcher : watchers_.take_lagging(begin, end < current ? end : mvcc::unpinned)) {
     watcher->next = end.next();
     if (end == current) {
-      watcher->state = WatcherState::live;
+      watchers_.become_live(*watcher);
     } else {
       watchers_.become_lagging(*watcher);
     }

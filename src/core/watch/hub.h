@@ -101,7 +101,12 @@ class Hub {
   bool has_more() const;
 
   /// The oldest revision that must stay pinned in the store.
-  Revision pinned() const { return std::min(outboxes_.pinned(), surveys_.pinned()); }
+  Revision pinned() const { return std::min({outboxes_.pinned(), surveys_.pinned(), watchers_.pinned()}); }
+  void release_watchers_before(Revision revision) { watchers_.release_pins_before(revision); }
+  /// Whether the next flush() may pin a revision before this one.
+  bool may_pin_before(Revision revision) const {
+    return limits_.watch_pinned_bytes_max > 0 && !touched_.empty() && collected_from_ <= revision;
+  }
   std::vector<RequestId> streams_pinning_before(Revision revision) const { return outboxes_.pinning_before(revision); }
   /// Whether too many answers wait in outboxes, and this stream has one. It must then be closed.
   bool is_flooded(RequestId stream) const {
@@ -200,6 +205,7 @@ class Hub {
   Bundler bundler_{batches_};
   std::vector<Stream*> bundled_;           ///< The streams with `touched` watchers.
   WatcherList<&Places::touched> touched_;  ///< Live watchers whose batches are not empty.
+  Revision collected_from_;                ///< The first revision in their batches.
   std::vector<mvcc::Record> slice_;
   std::vector<RequestId> progress_asked_;
   Deadlines<RequestId> progress_;
@@ -210,7 +216,7 @@ class Hub {
   std::uint64_t refusals_ = 0;
   std::uint64_t freed_ = 0;     ///< Orphans, since the last flush.
   bool awaits_values_ = false;  ///< For live watchers.
-  // Of no use between turns: batches_, bundler_, bundled_, touched_, slice_.
+  // Of no use between turns: batches_, bundler_, bundled_, touched_, collected_from_, slice_.
   METASTORE_FIELDS(jitter_, watchers_, outboxes_, surveys_, progress_asked_, progress_, live_revision_, events_sent_,
                    refusals_, awaits_values_, eager_, rotation_, freed_);
 };

@@ -312,8 +312,18 @@ TEST_CASE("a stream without credit gets and buffers nothing, and continues later
     }
     CHECK(next == 52);
   }
-  SUBCASE("unless what it misses is compacted") {
+  SUBCASE("also after a compaction") {
+    driver.compact(51);
+    for (int i = 0; i < 50; ++i) {
+      driver.hub.drained(stream, 200);
+      flush();
+    }
+    CHECK(next == 52);
+    CHECK(driver.hub.pinned() == mvcc::unpinned);
+  }
+  SUBCASE("unless its pin is released") {
     driver.compact(40);
+    driver.hub.release_watchers_before(Revision(40));
     driver.hub.drained(stream, 10'000);
     CHECK(described(driver.flush()) == "0: canceled compacted@40 header@0\n");
   }

@@ -10,8 +10,8 @@ std::uint64_t fragment_bytes_max(const Watcher& watcher, const Limits& limits) {
   return watcher.fragment ? limits.request_bytes_max + limits.receive_slack_bytes : limits.reply_bytes_max - head_bytes;
 }
 
-Surveys::Survey Surveys::survey_of(const mvcc::Store& store, Revision revision) {
-  return {{revision}, std::max(revision.previous(), store.compact_revision()), {}};
+Surveys::Survey Surveys::survey_of(const mvcc::Store& store, Revision revision) const {
+  return {{revision}, std::max(revision.previous(), watchers_.oldest_kept(store)), {}};
 }
 
 void Surveys::begin_lagging(const mvcc::Store& store, Revision revision) {

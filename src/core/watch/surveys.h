@@ -38,7 +38,7 @@ class Surveys {
     METASTORE_FIELDS(next, pinned, events);
   };
 
-  static Survey survey_of(const mvcc::Store& store, Revision revision);
+  Survey survey_of(const mvcc::Store& store, Revision revision) const;
   LargeEvents& events_of(Survey& survey, Watcher& watcher);
   /// Reads one slice for the watchers in `state`. Returns true once the revision is read.
   bool advance(Survey& survey, const mvcc::Store& store, WatcherState state);

@@ -38,9 +38,10 @@ struct Watcher {
   std::string range_end;
   bool fragment = false;
   bool progress_notify = false;
-  bool sent_in_interval = false;  ///< It needs no progress notification in this interval.
-  std::uint64_t blocked_as = 0;   ///< Greater than that of the watchers of its stream that were blocked before it.
-  std::size_t surveyed_as = 0;    ///< Its place in the survey under way, counted from 1. 0: none.
+  bool sent_in_interval = false;     ///< It needs no progress notification in this interval.
+  std::uint64_t blocked_as = 0;      ///< Greater than that of the watchers of its stream that were blocked before it.
+  std::size_t surveyed_as = 0;       ///< Its place in the survey under way, counted from 1. 0: none.
+  Revision pinned = mvcc::unpinned;  ///< See Watchers.
   Places places;
 
   // Each event reads the following fields, so they lie together.
@@ -63,7 +64,7 @@ struct Watcher {
   std::uint64_t held_bytes() const { return 256 + 2 * key.size() + 3 * range_end.size(); }
   // The batch is empty between turns. Rebuilt: places.
   METASTORE_FIELDS(stream, id, sequence, key, range_end, no_put, no_delete, prev_kv, fragment, progress_notify, state,
-                   blocked_as, next, surveyed_as, is_compacted, sent_in_interval);
+                   blocked_as, next, surveyed_as, is_compacted, sent_in_interval, pinned);
 };
 
 /// The fields of a WatchResponse besides its header and events.

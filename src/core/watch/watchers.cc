@@ -69,6 +69,7 @@ void Watchers::erase(Watcher& watcher) {
   if (watcher.state == WatcherState::lagging) lagging_.erase({watcher.next, watcher.sequence});
   if (watcher.state == WatcherState::blocked) stream.blocked.erase(&watcher);
   if (watcher.is_compacted) compacted_.erase(&watcher);
+  unpin(watcher);
   index_.erase(watcher.range(), watcher);
   --watcher_count_;
   watchers_bytes_ -= watcher.held_bytes();
@@ -84,13 +85,40 @@ Watcher* Watchers::find(RequestId stream, std::int64_t id) const {
   return watcher == found->second.watchers.end() ? nullptr : watcher->second.get();
 }
 
+void Watchers::pin(Watcher& watcher) {
+  unpin(watcher);
+  // Its next event may come with the previous value.
+  watcher.pinned = watcher.next.previous();
+  pins_.emplace(std::pair(watcher.pinned, watcher.sequence), &watcher);
+}
+
+void Watchers::unpin(Watcher& watcher) {
+  if (watcher.pinned != mvcc::unpinned) pins_.erase({std::exchange(watcher.pinned, mvcc::unpinned), watcher.sequence});
+}
+
+void Watchers::release_pins_before(Revision revision) {
+  while (pinned() < revision) {
+    Watcher& watcher = *pins_.begin()->second;
+    unpin(watcher);
+    // A survey has its own pin, and looks again at its end.
+    if (watcher.state != WatcherState::surveyed) cancel_if_compacted(watcher);
+  }
+}
+
+void Watchers::become_live(Watcher& watcher) {
+  watcher.state = WatcherState::live;
+  unpin(watcher);
+}
+
 void Watchers::become_lagging(Watcher& watcher) {
+  if (watcher.pinned != mvcc::unpinned) pin(watcher);
   watcher.state = WatcherState::lagging;
   lagging_.emplace(std::pair(watcher.next, watcher.sequence), &watcher);
 }
 
 void Watchers::become_blocked(Stream& stream, Watcher& watcher) {
   if (watcher.state == WatcherState::lagging) lagging_.erase({watcher.next, watcher.sequence});
+  if (watcher.pinned != mvcc::unpinned || (may_pin_ && watcher.state == WatcherState::live)) pin(watcher);
   watcher.state = WatcherState::blocked;
   watcher.blocked_as = stream.blocked.empty() ? 0 : stream.blocked.back()->blocked_as + 1;
   stream.blocked.push_back(&watcher);
@@ -100,6 +128,7 @@ void Watchers::become_blocked(Stream& stream, Watcher& watcher) {
 
 void Watchers::cancel_if_compacted(Watcher& watcher) {
   if (watcher.is_compacted || watcher.next >= compact_revision_) return;
+  if (watcher.pinned != mvcc::unpinned) return;
   watcher.is_compacted = true;
   compacted_.push_back(&watcher);
 }
@@ -110,6 +139,7 @@ void Watchers::rebuild() {
     std::vector<Watcher*> blocked;
     for (const auto& [watch_id, watcher] : stream.watchers) {
       all.push_back(watcher.get());
+      if (watcher->pinned != mvcc::unpinned) pin(*watcher);
       if (watcher->state == WatcherState::lagging) become_lagging(*watcher);
       if (watcher->state == WatcherState::blocked) blocked.push_back(watcher.get());
     }
@@ -142,6 +172,8 @@ void Watchers::check_invariants() const {
       bytes += watcher->held_bytes();
       ASSERT(watcher->batch == Batch::empty || watcher->state != WatcherState::blocked);
       if (watcher->state == WatcherState::blocked) ++blocked;
+      ASSERT(watcher->pinned == mvcc::unpinned ||
+             (watcher->state != WatcherState::live && watcher->pinned == watcher->next.previous()));
       if (watcher->state != WatcherState::lagging) continue;
       ++lagging;
       ASSERT(lagging_.contains({watcher->next, watcher->sequence}));

@@ -6,6 +6,9 @@
 //   blocked  Its stream has no credit, or sends a large revision. It becomes lagging when that has changed.
 //   surveyed It lags at a large revision, of which a survey is under way. It becomes lagging after that.
 //
+// A live watcher that becomes blocked pins the history that it lacks, until it is live again or its pin is released. So
+// a compaction does not cancel a client for a short pause. etcd would have its events in a queue.
+//
 // The watchers of a closed stream are erased over several steps (law 9). Until then they keep their states and stay in
 // the index, so whoever finds a watcher there must check that its stream is open.
 #ifndef METASTORE_CORE_WATCH_WATCHERS_H_
@@ -43,7 +46,7 @@ struct StreamLag {
 
 class Watchers {
  public:
-  explicit Watchers(Scheduler& scheduler) : scheduler_(scheduler) {}
+  Watchers(Scheduler& scheduler, bool may_pin) : scheduler_(scheduler), may_pin_(may_pin) {}
 
   void open(RequestId id, std::uint64_t connection, bool takes_bundles);
   void close(Stream& stream);
@@ -67,12 +70,18 @@ class Watchers {
   const auto& lagging() const { return lagging_; }
   /// Takes out the lagging watchers from `first` to `last`. Each must get a state again.
   std::vector<Watcher*> take_lagging(Revision first, Revision last);
+  void become_live(Watcher& watcher);
   void become_lagging(Watcher& watcher);
   void become_blocked(Stream& stream, Watcher& watcher);
 
   void on_compacted(Revision revision);
   /// Marks the watcher for cancellation if the next event that it needs is compacted.
   void cancel_if_compacted(Watcher& watcher);
+  Revision pinned() const { return pins_.empty() ? mvcc::unpinned : pins_.begin()->first.first; }
+  /// The oldest revision whose state a watcher may read.
+  Revision oldest_kept(const mvcc::Store& store) const { return std::min(store.compact_revision(), pinned()); }
+  /// Their watchers are canceled if they lack compacted events.
+  void release_pins_before(Revision revision);
   WatcherList<&Places::compacted> take_compacted() { return std::exchange(compacted_, {}); }
 
   std::size_t size() const { return watcher_count_; }
@@ -86,17 +95,22 @@ class Watchers {
   void check_invariants() const;
 
  private:
+  void pin(Watcher& watcher);
+  void unpin(Watcher& watcher);
+
   Scheduler& scheduler_;
+  const bool may_pin_;
   absl::btree_map<RequestId, Stream> streams_;
   absl::btree_map<RequestId, Stream> closed_;  ///< Each has watchers.
   RangeIndex index_;
   absl::btree_map<std::pair<Revision, std::uint64_t>, Watcher*> lagging_;
-  WatcherList<&Places::compacted> compacted_;  ///< Their cancellation is not sent yet.
+  absl::btree_map<std::pair<Revision, std::uint64_t>, Watcher*> pins_;  ///< By (pinned, sequence).
+  WatcherList<&Places::compacted> compacted_;                           ///< Their cancellation is not sent yet.
   Revision compact_revision_ = mvcc::never_compacted;
   std::uint64_t last_sequence_ = 0;
   std::size_t watcher_count_ = 0;
   std::uint64_t watchers_bytes_ = 0;
-  // Rebuilt: index_, lagging_. Empty between turns: compacted_.
+  // Rebuilt: index_, lagging_, pins_. Empty between turns: compacted_.
   METASTORE_FIELDS(streams_, compact_revision_, last_sequence_, watcher_count_, watchers_bytes_, closed_);
 };
 

@@ -57,6 +57,7 @@ constexpr DrawnLimit drawn_limits[] = {
     METASTORE_DRAWN(range_bytes_a_step, 1, 10'000),
     METASTORE_DRAWN(range_chunk_bytes, 1, 10'000),
     METASTORE_DRAWN(pinned_bytes_max, 1, 1'000'000),
+    METASTORE_DRAWN(watch_pinned_bytes_max, 1, 100'000, Where::each_member),
     METASTORE_DRAWN(txn_keys_at_once, 1, 1'000),
     METASTORE_DRAWN(state_hash_entries, 1, 1'000),
     METASTORE_DRAWN(lease_checkpoint_ms, 1, 16'000),

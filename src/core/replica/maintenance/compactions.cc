@@ -16,12 +16,32 @@ Revision Compactions::freeable() const {
       {state_.store().compact_revision(), calls_.large_answers.pinned(), calls_.watches.pinned(), snapshots_.pinned()});
 }
 
-void Compactions::end_greedy_readers(Effects& effects) {
-  const std::uint64_t pinned_bytes_max = state_.config.limits.pinned_bytes_max;
+Compactions::Bound Compactions::bound_by(Limit limit) const {
+  const std::uint64_t bytes_max = state_.config.limits.*limit;
   // Readers end before the member is full, because the alarm would outlast them.
-  const bool is_tight =
-      state_.is_memory_full(state_.memory.kept_max() / 10) && state_.memory.reserve() < pinned_bytes_max;
-  const Revision oldest = state_.store().oldest_within(is_tight ? state_.memory.reserve() : pinned_bytes_max);
+  const bool is_tight = state_.is_memory_full(state_.memory.kept_max() / 10) && state_.memory.reserve() < bytes_max;
+  return {state_.store().oldest_within(is_tight ? state_.memory.reserve() : bytes_max),
+          is_tight ? &Limits::memory_bytes_max : limit};
+}
+
+Compactions::Bound Compactions::bound_of_watchers() const {
+  const Limits& limits = state_.config.limits;
+  return bound_by(limits.pinned_bytes_max < limits.watch_pinned_bytes_max ? &Limits::pinned_bytes_max
+                                                                          : &Limits::watch_pinned_bytes_max);
+}
+
+bool Compactions::has_greedy_watchers() const {
+  const Revision pinned = calls_.watches.watchers().pinned();
+  return pinned < state_.store().compact_revision() && pinned < bound_of_watchers().oldest;
+}
+
+void Compactions::end_greedy_readers(Effects& effects) {
+  if (has_greedy_watchers()) {
+    const auto [oldest, limit] = bound_of_watchers();
+    calls_.watches.release_watchers_before(oldest);
+    effects.log_lines.push_back(limit_line(limit));
+  }
+  const auto [oldest, limit] = bound_by(&Limits::pinned_bytes_max);
   const Revision pinned = freeable();
   if (pinned >= oldest) return;
   calls_.large_answers.end_before(oldest, effects);
@@ -29,8 +49,7 @@ void Compactions::end_greedy_readers(Effects& effects) {
     calls_.end_stream(id, ErrorCode::compacted, effects);
   }
   snapshots_.give_up_before(oldest);
-  if (freeable() > pinned)
-    effects.log_lines.push_back(limit_line(is_tight ? &Limits::memory_bytes_max : &Limits::pinned_bytes_max));
+  if (freeable() > pinned) effects.log_lines.push_back(limit_line(limit));
 }
 
 void Compactions::run(Instant now, Effects& effects) {
@@ -47,6 +66,7 @@ void Compactions::free_some(Instant now, Effects& effects) {
     is_under_way_ = true;
   }
   if (!store.is_compacted()) {
+    if (calls_.watches.may_pin_before(revision_)) return;
     end_greedy_readers(effects);
     const Revision target = freeable();
     if (!store.is_freed_to(target)) {
@@ -76,7 +96,9 @@ void Compactions::propose_if_due(Instant now, Effects& effects) {
 
 Instant Compactions::wake_at(Instant now) const {
   const mvcc::Store& store = state_.store();
-  const bool can_free = !store.is_compacted() && !store.is_freed_to(freeable()) && backups_.may_free();
+  if (!store.is_compacted() && has_greedy_watchers()) return now;
+  // Without anything to free, a compaction that has waited for the watchers still has to end.
+  const bool can_free = store.is_compacted() || store.is_freed_to(freeable()) ? is_under_way_ : backups_.may_free();
   return can_free ? std::max(now, std::min(continues_at_, automatic_.wake_at())) : automatic_.wake_at();
 }
 

@@ -120,7 +120,8 @@ std::string RefusalOracle::check_limits(const Effects& effects) {
     if (limit == nullptr) continue;
     is_overloaded_ = true;
     // The oracle calls/whole-responses counts what is pinned.
-    if (limit == &Limits::pinned_bytes_max || reached(limit) >= replica_.config().limits.*limit) continue;
+    if (limit == &Limits::pinned_bytes_max || limit == &Limits::watch_pinned_bytes_max) continue;
+    if (reached(limit) >= replica_.config().limits.*limit) continue;
     return "the member has reached " + std::string(name(limit)) + " with at most " + std::to_string(reached(limit));
   }
   return "";

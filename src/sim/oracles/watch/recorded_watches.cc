@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/limit_line.h"
 #include "explain/texts.h"
 #include "sim/oracles/kv/recorded_replies.h"
 #include "sim/oracles/models/abridged.h"
@@ -55,6 +56,7 @@ void RecordedWatchOracle::on_changes() {
 
 void RecordedWatchOracle::on_jump() {
   revision_before_ = revision_;
+  unpinned_in_ = turn_;
   for (auto& [id, stream] : streams_) {
     for (auto& [watch_id, watcher] : stream.watchers) note_behind(stream, watcher);
   }
@@ -85,6 +87,7 @@ void RecordedWatchOracle::add(Stream& stream, const explain::Dialogue::Watch& wa
   Watcher& watcher = stream.watchers[watch.id] = {
       watch, {std::string(watch.request.range().key), std::string(watch.request.range_end)}, watch.first_revision};
   watcher.is_overtaken = is_overtaken;
+  if (!watch.is_older && watch.first_revision > expected_state_.revision()) watcher.live_in = turn_;
   if (watch.is_older || watch.first_revision <= revision_before_) note_behind(stream, watcher);
   const std::string prefix = common_prefix(watcher.keys);
   by_prefix_[prefix.size()][prefix].emplace(stream.call.id, watch.id);
@@ -187,6 +190,10 @@ std::optional<Finding> RecordedWatchOracle::on_response(const Replica& replica, 
   watcher.silent_looks = 0;
   if (told->is_canceled) {
     const Breach wrong = check_cancel(stream, watcher, *told);
+    if (told->compact_revision != 0 && watcher.live_in > unpinned_in_ &&
+        replica.config().limits.watch_pinned_bytes_max > 0)
+      early_cancel_ = about_watcher(
+          call, watch, {"early-cancel", "was up to date, and is canceled below the limits of pinned history"});
     live_.erase(call.id);  // Its responses may have counted toward the limit.
     remove(stream, watch.id);
     return about_watcher(call, watch, wrong);
@@ -358,6 +365,13 @@ std::optional<Finding> RecordedWatchOracle::on_turn_over(const Replica& replica,
         stream->second.was_busy || is_excused(replica, stream->second) || chunk.message_bytes == 0;
   }
   const Instant now = inputs.back().now;
+  const auto is_about_pins = [](const LogLine& line) {
+    const Limit limit = limit_of(line);
+    return limit == &Limits::watch_pinned_bytes_max || limit == &Limits::pinned_bytes_max ||
+           limit == &Limits::memory_bytes_max;
+  };
+  if (std::ranges::any_of(effects.log_lines, is_about_pins)) unpinned_in_ = turn_;
+  if (auto finding = std::exchange(early_cancel_, std::nullopt); finding && unpinned_in_ != turn_) return finding;
   if (auto finding = check_shapes(replica.config().limits)) return finding;
   if (auto finding = check_silence(replica, now)) return finding;
   // Without room for answers, watchers pause together with the large answers.

@@ -44,6 +44,7 @@ class RecordedWatchOracle {
     bool is_overtaken = false;     ///< It needs revisions that were compacted before the member had them.
     int silent_looks = 0;
     std::uint64_t behind_in = 0;  ///< The last turn in which it was seen behind.
+    std::uint64_t live_in = 0;    ///< The turn of its creation, if it was up to date then.
   };
   /// What the watchers of a stream that keep up get in one turn.
   struct LiveResponses {
@@ -99,6 +100,8 @@ class RecordedWatchOracle {
   Instant looks_at_;
   bool was_paused_ = false;  ///< Since the last look, all watchers had to wait.
   std::uint64_t checked_ = 0;
+  std::uint64_t unpinned_in_ = 0;        ///< The last turn in which a limit or a snapshot may have released the pins.
+  std::optional<Finding> early_cancel_;  ///< It stands unless this is such a turn.
 };
 
 }  // namespace metastore::sim
