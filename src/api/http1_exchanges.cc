@@ -23,7 +23,8 @@ void Http1Exchanges::begin_turn(Instant now) {
     exchange_.emplace(context_, static_cast<port::Task&>(*this)).begin(std::move(*request), now);
     pass_response(0);
   }
-  if (exchange_) exchange_->send_requests(http1_.is_web_socket() ? &http1_ : nullptr);
+  if (exchange_ && exchange_->wants_requests()) exchange_->add_requests(http1_.take_messages());
+  if (exchange_) exchange_->send_requests();
   if (!http1_.request_unfinished()) reservation_ = {};
   if (waits_for_room() && !context_.account.waits_for(Pool::requests) && !use_room(now))
     context_.account.wait_for_reservation();

@@ -76,6 +76,10 @@ bool Http2Calls::announce(CallEvent& event) {
         exchanges_.on_received(std::move(received));
         return false;
       },
+      [this](const HttpContinued& continued) {
+        exchanges_.on_continued(continued);
+        return false;
+      },
       [this](const HttpDrained& drained) {
         exchanges_.on_drained(drained.stream);
         return false;

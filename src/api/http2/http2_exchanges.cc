@@ -16,6 +16,19 @@ constexpr std::uint64_t exchange_bytes = 2'048;
 void Http2Exchanges::on_received(HttpReceived received) {
   Stream& stream = streams_.try_emplace(received.stream, *this, received.stream).first->second;
   stream.request = std::move(received.request);
+  stream.was_open = received.is_open;
+  wake(stream);
+}
+
+void Http2Exchanges::on_continued(const HttpContinued& continued) {
+  Stream& stream = streams_.at(continued.stream);
+  stream.has_last_message = continued.is_last;
+  // Flow control does not hold back a client that sends requests and reads no responses.
+  const bool has_room =
+      stream.messages.size() < context_.options.body_bytes_max() && context_.account.has_room_for_small_call();
+  stream.is_flooded =
+      stream.is_flooded || continued.is_too_large || (stream.messages.size() > light_bytes && !has_room);
+  stream.is_flooded ? std::string().swap(stream.messages) : void(stream.messages += continued.text);
   wake(stream);
 }
 
@@ -54,7 +67,11 @@ void Http2Exchanges::advance(Instant now, std::uint64_t bytes_max) {
 void Http2Exchanges::advance(Stream& stream, Instant now, std::uint64_t bytes_max) {
   stream.is_ready = false;
   if (stream.is_sending) return;
-  if (stream.request) stream.exchange.begin(*std::exchange(stream.request, std::nullopt), now);
+  if (stream.request) stream.exchange.begin(*std::exchange(stream.request, std::nullopt), now, stream.was_open);
+  if (stream.exchange.wants_requests()) {
+    stream.exchange.add_requests(stream.is_flooded ? std::nullopt : std::optional(std::exchange(stream.messages, {})),
+                                 stream.has_last_message);
+  }
   stream.exchange.send_requests();
   const ResponseParts parts = stream.exchange.take_response(bytes_max);
   http2_.respond(stream.id, parts);
@@ -63,8 +80,8 @@ void Http2Exchanges::advance(Stream& stream, Instant now, std::uint64_t bytes_ma
 }
 
 void Http2Exchanges::count(Stream& stream) {
-  const std::uint64_t bytes =
-      exchange_bytes + stream.exchange.held_bytes() + (stream.request ? stream.request->held_bytes() : 0);
+  const std::uint64_t bytes = exchange_bytes + stream.messages.size() + stream.exchange.held_bytes() +
+                              (stream.request ? stream.request->held_bytes() : 0);
   replace_part(held_bytes_, std::exchange(stream.held_bytes, bytes), bytes);
   const std::uint64_t unsent = stream.exchange.unsent_bytes();
   replace_part(unsent_bytes_, std::exchange(stream.unsent_bytes, unsent), unsent);

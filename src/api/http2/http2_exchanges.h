@@ -21,6 +21,7 @@ class Http2Exchanges {
   Http2Exchanges(const ConnectionContext& context, Http2Session& http2) : context_(context), http2_(http2) {}
 
   void on_received(HttpReceived received);
+  void on_continued(const HttpContinued& continued);
   void on_drained(StreamId id);
   void on_canceled(StreamId id);
   /// Begins or continues a turn's share of the streams, and gives the session about `bytes_max` of their responses.
@@ -40,6 +41,10 @@ class Http2Exchanges {
     const StreamId id;
     std::optional<HttpRequest> request;  ///< Until the exchange begins.
     HttpExchange exchange;
+    bool was_open = false;  ///< Its request has had more than `request`.
+    std::string messages;   ///< Those that the exchange has not taken.
+    bool has_last_message = false;
+    bool is_flooded = false;         ///< Messages were dropped, so the stream must end.
     std::uint64_t held_bytes = 0;    ///< As counted in the sum.
     std::uint64_t unsent_bytes = 0;  ///< As counted in the sum.
     bool is_ready = false;           ///< It is in `ready_`.

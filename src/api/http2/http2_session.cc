@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "api/calls/recount.h"
+#include "api/grpc/rpc.h"
 #include "api/http2/http2_stream.h"
+#include "api/json/json_gateway.h"
 #include "core/base/assert.h"
 
 namespace metastore::api {
@@ -27,6 +29,12 @@ http2::Headers headers_of(const HttpResponse& response, bool is_whole) {
     headers.emplace_back(lower_case(line.substr(0, colon)), line.substr(colon + 2));
   }
   return headers;
+}
+
+bool streams_json(const HttpRequest& request) {
+  if (request.method != "POST" || !is_json_path(request.target) || request.header("content-length")) return false;
+  const auto method = find_json_method(request);
+  return method && rpc_type(method.value()).streams_requests;
 }
 
 }  // namespace
@@ -205,6 +213,8 @@ void Http2Session::drop_request(Stream& stream) {
 void Http2Session::refuse(Stream& stream, const GrpcStatus& status) {
   drop_request(stream);
   if (stream.is_http) {
+    if (stream.has_answer_ended()) return;
+    if (stream.has_answer_begun()) return transport_.reset(stream, http2::Code::internal_error);
     // A response would keep the stream open until the client reads it, and earlier responses still wait.
     if (waiting_bytes_ > 0 && !account_.has_room_for_small_call())
       return transport_.reset(stream, http2::Code::refused_stream);
@@ -442,19 +452,47 @@ void Http2Session::on_http_headers(Stream& stream) {
   if (!admit(stream)) return;
   stream.request = std::move(request).value();
   stream.request_head_bytes = stream.request->held_bytes();
+  if (streams_json(*stream.request)) stream.splitter.emplace();
   count_received(stream);
 }
 
 void Http2Session::on_http_body(Stream& stream, BytesView bytes) {
-  if (stream.request->body.size() + bytes.size() > options_.body_bytes_max()) {
-    return refuse(stream, {StatusCode::resource_exhausted, body_too_large(options_.body_bytes_max()), 413});
+  std::string& body = stream.request->body;
+  stream.splitter ? on_json_objects(stream, bytes) : void(body.append(bytes));
+  if (body.size() > options_.body_bytes_max() && stream.has_begun) {
+    stream.is_request_ignored = true;
+    reservations_.release(stream);
+    std::string().swap(body);
+    if (!stream.has_ended) events_->push_back(HttpContinued{StreamId(stream.number()), {}, true, true});
   }
-  stream.request->body.append(bytes);
-  unfinished_.on_part(stream.unfinished, now_);
-  count_received(stream);
+  if (body.size() > options_.body_bytes_max())
+    return refuse(stream, {StatusCode::resource_exhausted, body_too_large(options_.body_bytes_max()), 413});
+  // The client of a stream may be silent between its objects.
+  stream.has_begun&& body.empty() ? unfinished_.remove(stream.unfinished)
+                                  : unfinished_.on_part(stream.unfinished, now_);
+}
+
+void Http2Session::on_json_objects(Stream& stream, BytesView bytes) {
+  std::string& object = stream.request->body;
+  while (stream.splitter->move(bytes, object) && object.size() <= options_.body_bytes_max()) {
+    reservations_.release(stream);
+    const StreamId id(stream.number());
+    if (!stream.has_begun) {
+      begin_call(stream);
+      events_->push_back(HttpReceived{id, std::exchange(*stream.request, {}), true});
+      stream.request_head_bytes = 0;
+    } else if (std::string text = std::exchange(object, {}); !stream.has_ended) {
+      events_->push_back(HttpContinued{id, std::move(text)});
+    }
+  }
 }
 
 void Http2Session::on_http_request_end(Stream& stream) {
+  if (stream.has_begun) {
+    std::string rest = std::exchange(stream.request, std::nullopt)->body;
+    if (!stream.has_ended) events_->push_back(HttpContinued{StreamId(stream.number()), std::move(rest), true});
+    return count_received(stream);
+  }
   // Source: RFC 9113, 8.1.1.
   const auto length = stream.request->header("content-length");
   if (length && *length != std::to_string(stream.request->body.size())) {

@@ -56,11 +56,20 @@ struct CallCanceled {
   bool operator==(const CallCanceled&) const = default;
 };
 
-/// A complete request that is not gRPC.
+/// A request that is not gRPC. It is complete, unless it is a JSON stream's.
 struct HttpReceived {
   StreamId stream;
   HttpRequest request;
+  bool is_open = false;  ///< The body is its first object. HttpContinued brings the others.
   bool operator==(const HttpReceived&) const = default;
+};
+
+struct HttpContinued {
+  StreamId stream;
+  std::string text;
+  bool is_last = false;
+  bool is_too_large = false;  ///< The object is dropped, and so is the rest of the request.
+  bool operator==(const HttpContinued&) const = default;
 };
 
 /// All chunks of its response so far are sent.
@@ -77,7 +86,7 @@ struct HttpCanceled {
 
 /// Only write_to() makes a StreamDrained or an HttpDrained.
 using CallEvent = Variant<CallReceived, CallOpened, StreamRequest, StreamRequestsEnded, StreamDrained, CallCanceled,
-                          HttpReceived, HttpDrained, HttpCanceled>;
+                          HttpReceived, HttpContinued, HttpDrained, HttpCanceled>;
 
 /// Invariants:
 /// 1. Each CallReceived and CallOpened is followed by finish() or by one CallCanceled, never by both. No event of the
@@ -176,6 +185,7 @@ class Http2Session final : private http2::TransportUser {
 
   void on_http_headers(Stream& stream);
   void on_http_body(Stream& stream, BytesView bytes);
+  void on_json_objects(Stream& stream, BytesView bytes);
   void on_http_request_end(Stream& stream);
   void send_response(Stream& stream, const ResponseParts& parts);
 

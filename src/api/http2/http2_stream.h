@@ -12,6 +12,7 @@
 #include "api/http2/request_head.h"
 #include "api/http2/stream.h"
 #include "api/http2/unfinished_requests.h"
+#include "api/json/json_splitter.h"
 #include "core/base/bytes.h"
 #include "core/base/tagged.h"
 #include "core/kv/method.h"
@@ -33,9 +34,12 @@ struct CallState {
   bool was_served = false;          ///< Such a call has sent a response.
   Reservation reservation;          ///< For the request that is arriving.
 
-  bool is_http = false;                  ///< The request is not gRPC. Only such streams use the following fields.
-  bool is_head = false;                  ///< Its method is HEAD.
-  std::optional<HttpRequest> request;    ///< Until it is handed out.
+  bool is_http = false;                ///< The request is not gRPC. Only such streams use the following fields.
+  bool is_head = false;                ///< Its method is HEAD.
+  std::optional<HttpRequest> request;  ///< Until it is handed out.
+  /// For a JSON stream without a length, whose objects are handed out one by one. `request` then has the one that is
+  /// arriving.
+  std::optional<JsonSplitter> splitter;
   std::uint64_t request_head_bytes = 0;  ///< Its memory without the body.
 
   bool is_stream() const { return kv::kind(head.method) == kv::Kind::stream; }

@@ -77,23 +77,29 @@ std::optional<Bytes> HttpCall::take_request() {
   return std::nullopt;
 }
 
-void HttpCall::send_requests(Http1Session* web_socket) {
-  if (status_) return;
+bool HttpCall::wants_requests() const { return is_open_ && !status_ && !get_as<JsonCall>(format_).has_requests(); }
+
+void HttpCall::add_requests(std::optional<std::string> messages, bool is_last) {
+  if (!messages)
+    return fail({StatusCode::resource_exhausted,
+                 "metastore: a request is too large, or too many wait while the responses are unread"});
+  JsonCall& json = get_as<JsonCall>(format_);
+  if (phase_ == Phase::asking) json.set_requests(std::move(*messages));
+  is_open_ = !is_last;
+  if (is_last && !json.has_requests() && std::exchange(phase_, Phase::asked) == Phase::asking)
+    calls_.end_requests({*id_});
+}
+
+void HttpCall::send_requests() {
+  if (status_ || wants_requests()) return;
   JsonCall* const json = get_if<JsonCall>(&format_);
-  if (web_socket != nullptr && !json->has_requests()) {
-    std::optional<std::string> messages = web_socket->take_messages();
-    if (!messages) return fail({StatusCode::canceled, "the WebSocket is closed"});
-    if (phase_ == Phase::asking) json->set_requests(std::move(*messages));
-    if (!json->has_requests()) return;
-  }
   for (std::uint64_t share = options_.limits.turn_requests; phase_ == Phase::asking && !status_; --share) {
     // The next write runs this function again.
     if (unsent_bytes_ > 0 && !account_.has_room_for_answers()) return;
-    if (share == 0 || (web_socket != nullptr && !json->has_requests())) return on_ready_.run();
+    if (share == 0 || wants_requests()) return on_ready_.run();
     std::optional<Bytes> request = take_request();
     if (!request) return;
-    const bool may_have_more =
-        json != nullptr && rpc_.streams_requests && (json->has_requests() || web_socket != nullptr);
+    const bool may_have_more = json != nullptr && rpc_.streams_requests && (json->has_requests() || is_open_);
     if (!may_have_more) phase_ = Phase::asked;
     if (kv::kind(method_) == kv::Kind::unary) return call_unary({method_, std::move(*request)});
     send_on_stream(std::move(*request));

@@ -17,7 +17,6 @@
 #include "api/calls/session_options.h"
 #include "api/calls/store_messages.h"
 #include "api/grpc/grpc.h"
-#include "api/http/http1_session.h"
 #include "api/http/http_message.h"
 #include "api/json/json_gateway.h"
 #include "api/keys/key_call.h"
@@ -41,8 +40,14 @@ class HttpCall final : public port::CallSink {
 
   /// Takes deadline and credentials from the headers. A password is first exchanged for a token.
   void begin(const HttpRequest& request, const port::Credentials& client, Instant now);
-  /// Sends a turn's share of the requests that wait. On a WebSocket, each message is a request.
-  void send_requests(Http1Session* web_socket);
+  /// A JSON stream gets more requests after its first: by a WebSocket, or an open HTTP/2 request.
+  void keep_open() { is_open_ = true; }
+  /// Whether add_requests() may be called.
+  bool wants_requests() const;
+  /// `messages` has whole JSON objects. None ends the call: the WebSocket is closed, or messages were dropped.
+  void add_requests(std::optional<std::string> messages, bool is_last = false);
+  /// Sends a turn's share of the requests that wait.
+  void send_requests();
   /// Converts about `bytes_max` of the answer, into `out`.
   void write(std::uint64_t bytes_max);
   /// The store need not answer any more.
@@ -95,6 +100,7 @@ class HttpCall final : public port::CallSink {
   std::optional<RequestId> id_;       ///< While the table of calls has it.
   std::optional<GrpcStatus> status_;  ///< Once no more parts will come.
 
+  bool is_open_ = false;
   bool is_sent_away_ = false;
   std::deque<Part> parts_;
   std::uint64_t unsent_bytes_ = 0;                    ///< Of `parts_`.

@@ -199,6 +199,41 @@ TEST_CASE("a stream that fails within a frame sends nothing more") {
         R"({"result":{"watch_id":"7")");
 }
 
+TEST_CASE("each object of an open HTTP/2 request is a request at once, however its bytes are split") {
+  using testing::FrameWriter;
+  const std::string body = R"( {"ID":"1"}{"ID":2,"x":{"y":"}\"{\\"}})"
+                           "\n";
+  for (const std::size_t piece : {1, 7, 100}) {
+    testing::TestMember member;
+    testing::FakeSocket& socket = member.connect();
+    const testing::Headers head = {
+        {":method", "POST"}, {":scheme", "http"}, {":path", "/v3/lease/keepalive"}, {":authority", "a"}};
+    member.exchange(socket, FrameWriter::opening() + FrameWriter().headers(1, head, false));
+    for (std::size_t at = 0; at < body.size(); at += piece)
+      member.exchange(socket, FrameWriter::data(1, body.substr(at, piece), false));
+    const auto count = [&]<typename Kind>(Kind) {
+      return std::ranges::count_if(member.inbox.stream_events,
+                                   [](const Event& one) { return holds_alternative<Kind>(one); });
+    };
+    CHECK(count(StreamRequest()) == 2);
+    CHECK(count(StreamRequestsEnded()) == 0);
+    member.exchange(socket, FrameWriter::data(1, "", true));
+    CHECK(count(StreamRequestsEnded()) == 1);
+    CHECK(count(StreamClosed()) == 0);
+  }
+}
+
+TEST_CASE("an object that is too large ends an open HTTP/2 request with an error") {
+  using testing::FrameWriter;
+  testing::TestMember member({.limits = {.request_bytes_max = 100, .receive_slack_bytes = 100}});
+  testing::FakeSocket& socket = member.connect();
+  const testing::Headers head = {{":method", "POST"}, {":scheme", "http"}, {":path", "/v3/watch"}, {":authority", "a"}};
+  member.exchange(socket,
+                  FrameWriter::opening() + FrameWriter().headers(1, head, false) + FrameWriter::data(1, "{}", false));
+  CHECK(member.exchange(socket, FrameWriter::data(1, "{" + std::string(10'000, ' '), false))
+            .find("a request is too large") != std::string::npos);
+}
+
 TEST_CASE("hosts and origins that are not allowed reach no key") {
   testing::TestMember member({.allowed_origins = {"http://a.example"}, .allowed_hosts = {"x", "::1"}});
   const auto ask = [&](const std::string& path, const std::string& headers) {

@@ -55,7 +55,7 @@ bool names_key(const HttpRequest& request) {
 
 }  // namespace
 
-void HttpExchange::begin(HttpRequest request, Instant now) {
+void HttpExchange::begin(HttpRequest request, Instant now, bool is_open) {
   if (const auto response = clean_or_redirect(request.target)) return respond(*response);
   const SessionOptions& options = context_.options;
   if (context_.admission == Admission::pages) return answer_page(request);
@@ -78,7 +78,7 @@ void HttpExchange::begin(HttpRequest request, Instant now) {
   if (const auto refusal = refuse_origin(request, options, context_.is_encrypted)) return respond(*refusal);
   if (is_console) return respond(console_response(request));
   if (is_accounting) return call_accounting(request);
-  is_json ? call_json(request, now) : call_keys(request, now);
+  is_json ? call_json(request, now, is_open) : call_keys(request, now);
 }
 
 void HttpExchange::call_accounting(const HttpRequest& request) {
@@ -86,7 +86,7 @@ void HttpExchange::call_accounting(const HttpRequest& request) {
   page_->begin(request, can_use_certificate(request, context_.options) ? context_.client.common_name : "");
 }
 
-void HttpExchange::call_json(HttpRequest& request, Instant now) {
+void HttpExchange::call_json(HttpRequest& request, Instant now, bool is_open) {
   const auto method = find_json_method(request);
   if (!method) return respond(json_error(method.error()));
   if (is_web_socket_request(request)) {
@@ -95,6 +95,7 @@ void HttpExchange::call_json(HttpRequest& request, Instant now) {
     response_.begin(std::move(handshake));
   }
   call(JsonCall(method.value(), std::move(request.body)), request, now);
+  if (is_open || is_web_socket_request(request)) call_->keep_open();
 }
 
 void HttpExchange::call_keys(const HttpRequest& request, Instant now) {
@@ -146,8 +147,8 @@ void HttpExchange::finish(port::CallTag, std::optional<ErrorCode> error, BytesVi
   continue_check();
 }
 
-void HttpExchange::send_requests(Http1Session* web_socket) {
-  if (call_) call_->send_requests(web_socket);
+void HttpExchange::send_requests() {
+  if (call_) call_->send_requests();
   if (page_) page_->answer();
 }
 

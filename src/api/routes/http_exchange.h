@@ -8,6 +8,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 
 #include "api/calls/call_table.h"
 #include "api/calls/session_options.h"
@@ -49,9 +50,14 @@ class HttpExchange final : public port::CallSink {
   HttpExchange(const HttpExchange&) = delete;
   HttpExchange& operator=(const HttpExchange&) = delete;
 
-  void begin(HttpRequest request, Instant now);
-  /// See HttpCall::send_requests().
-  void send_requests(Http1Session* web_socket = nullptr);
+  /// `is_open`: more of its body follows.
+  void begin(HttpRequest request, Instant now, bool is_open = false);
+  /// See HttpCall, for all three.
+  bool wants_requests() const { return call_ && call_->wants_requests(); }
+  void add_requests(std::optional<std::string> messages, bool is_last = false) {
+    call_->add_requests(std::move(messages), is_last);
+  }
+  void send_requests();
   /// What is ready of the response, with about `bytes_max` of its body.
   ResponseParts take_response(std::uint64_t bytes_max);
   /// The client has gone.
@@ -70,7 +76,7 @@ class HttpExchange final : public port::CallSink {
 
   void answer_page(const HttpRequest& request);
   void call_accounting(const HttpRequest& request);
-  void call_json(HttpRequest& request, Instant now);
+  void call_json(HttpRequest& request, Instant now, bool is_open);
   void call_keys(const HttpRequest& request, Instant now);
   void call(HttpCall::Format format, const HttpRequest& request, Instant now);
   void respond(HttpResponse response);
