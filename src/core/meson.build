@@ -8,7 +8,7 @@ subdir('auth')
 subdir('kv')
 subdir('watch')
 # The host is compiled with the replica, because it reads the same headers.
-host_sources = files('host/host.cc', 'host/timeline.cc', 'host/turn_times.cc')
+host_sources = files('host/election_lines.cc', 'host/host.cc', 'host/timeline.cc', 'host/turn_times.cc')
 host_test_source = files('host/timeline_test.cc')
 subdir('replica')
 

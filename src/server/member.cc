@@ -270,6 +270,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   if (ports_.storage) {
     log_store_ =
         std::make_unique<storage::LogStore>(std::move(recovery.wal), config.limits, *ports_.storage->log_worker, host_);
+    log_store_->log_to(ports_.logger);
     entry_reader_ = std::make_unique<storage::EntryReader>(ports_.storage->files, log_store_->extent(),
                                                            *ports_.storage->bulk_fetch_worker, host_);
     fetcher_ = std::make_unique<storage::Fetcher>(*recovery.engine, *ports_.storage->light_fetch_worker,
@@ -346,7 +347,9 @@ void LocalMember::announce(const MemberOptions& options, const Config& config, c
   // Recovery has freed all that the last compaction left. Scripts wait for this line after a restart.
   if (const auto& image = recovery.recovered.image; image && image->applier->store().compact_revision().value() > 0) {
     const auto revision = image->applier->store().compact_revision().value();
-    lines.push_back({LogLevel::info, "finished scheduled compaction", {{"compact-revision", revision}}});
+    lines.push_back({LogLevel::info,
+                     "finished scheduled compaction",
+                     {{"compact-revision", revision}, {"took", duration_field({})}}});
   }
   for (const ListenAddress& address : options.client_addresses) {
     const std::string at = address_text(address.host, address.port);

@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "core/base/histogram.h"
+#include "core/base/time.h"
 
 namespace metastore::storage {
 
@@ -15,10 +16,15 @@ inline constexpr std::array<std::uint64_t, 14> disk_bounds = doubling_from<14>(1
 
 using DiskDurations = Histogram<disk_bounds>;
 
+/// Source: warnSyncDuration in etcd's wal.go.
+inline constexpr Duration slow_sync = Duration::seconds(1);
+
 struct WalCosts {
   DiskDurations write_nanoseconds;
   DiskDurations sync_nanoseconds;
   std::uint64_t written_bytes = 0;  ///< Without the zeros that are written ahead.
+  std::uint64_t slow_syncs = 0;
+  Duration last_slow_sync;
 };
 
 }  // namespace metastore::storage

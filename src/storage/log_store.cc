@@ -68,6 +68,12 @@ void LogStore::done() {
     return;
   }
   const bool was_batch = work_ == Work::batch;
+  // Each takes a second, so these lines need no other bound.
+  if (const WalCosts& now = wal_->costs(); now.slow_syncs > costs_.slow_syncs && log_ != nullptr) {
+    log_->log({{LogLevel::warn,
+                "slow fdatasync",
+                {{"took", duration_field(now.last_slow_sync)}, {"expected-duration", duration_field(slow_sync)}}}});
+  }
   costs_ = wal_->costs();
   wal_->get_extent(extent_);
   if (was_batch) {

@@ -21,6 +21,8 @@ class LogStore final : public port::LogExecutor, private port::Job {
  public:
   LogStore(std::unique_ptr<Wal> wal, const Limits& limits, port::Worker& worker, port::Inbox& inbox);
 
+  /// For slow syncs. `log` outlives this.
+  void log_to(port::Logger& log) { log_ = &log; }
   void write(std::vector<raft::LogWrite> writes) override;
 
   /// Both are as of the last completed job.
@@ -39,6 +41,7 @@ class LogStore final : public port::LogExecutor, private port::Job {
   const std::uint64_t batch_bytes_max_;
   port::Worker& worker_;
   port::Inbox& inbox_;
+  port::Logger* log_ = nullptr;
 
   Work work_ = Work::none;              ///< The worker's current job.
   std::deque<raft::LogWrite> waiting_;  ///< Writes that have not begun.

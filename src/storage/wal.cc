@@ -98,6 +98,10 @@ StorageResult<std::unique_ptr<Wal>> Wal::resume(port::Files& files, std::string 
 StorageStatus Wal::sync(port::File& file) {
   const StorageStatus status = file.sync();
   costs_.sync_nanoseconds.record(static_cast<std::uint64_t>(file.sync_took.nanoseconds()));
+  if (file.sync_took > slow_sync) {
+    ++costs_.slow_syncs;
+    costs_.last_slow_sync = file.sync_took;
+  }
   return status;
 }
 

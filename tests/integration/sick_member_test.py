@@ -1,6 +1,8 @@
 """What clients and operators see of a member that is half alive. The simulator covers the rules and false alarms."""
 
 import contextlib
+import re
+import signal
 import socket
 import subprocess
 import unittest
@@ -96,6 +98,23 @@ class SickMember(unittest.TestCase):
         self.assertEqual(eventually(lambda: etcdctl(sick.endpoint, "get", "a"))[0], 0)
         self.assertIn(b"events", spared.readline())
         self.assertIn("cannot serve, and sends its clients away", self.elections())
+
+    def test_the_log_has_the_lines_that_support_scripts_count(self):
+        self.assertRegex(self.follower.log(), r'"msg":"raft.node: \w+ elected leader \w+ at term \d+"')
+        self.assertRegex(self.leader.log(), r'"msg":"\w+ is starting a new election at term \d+"')
+        self.assertRegex(self.leader.log(), r'"msg":"\w+ became leader at term \d+"')
+        with self.follower.slow_syncs(1.1):
+            self.assertEqual(eventually(lambda: etcdctl(self.leader.endpoint, "put", "a", "b"))[0], 0)
+            wait_until(lambda: re.search(r'"slow fdatasync","took":"[\d.]+s","expected-duration":"1s"',
+                                         self.follower.log()))
+        eventually(lambda: etcdctl(self.leader.endpoint, "compact", "2", "--physical"))
+        wait_until(lambda: re.search(r'scheduled compaction","compact-revision":2,"took":"[\d.]+m?s"',
+                                     self.leader.log()))
+        leader = self.cluster.leader()
+        leader.signal(signal.SIGSTOP)
+        self.cluster.leader([one for one in self.cluster.members if one is not leader])
+        leader.signal(signal.SIGCONT)
+        wait_until(lambda: "leader failed to send out heartbeat on time" in leader.log())
 
     def test_a_leader_that_cannot_replicate_steps_down(self):
         self.network.dropping.add(self.leader.name)

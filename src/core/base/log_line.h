@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/time.h"
 #include "core/base/variant.h"
 
 namespace metastore {
@@ -33,8 +34,13 @@ struct LogLine {
   std::string_view message;  ///< A literal, with etcd's text where etcd logs the same fact.
   std::vector<LogField> fields;
   LogSource source = {};
+  std::string sentence = {};  ///< Unless it is empty, it is logged in place of `message`, which has its fixed words.
+  bool is_frequent = false;   ///< The member logs only a few lines with this `message`.
   bool operator==(const LogLine&) const = default;
 };
+
+/// As Go writes a duration below a minute, such as "1.5s" or "20.25ms".
+std::string duration_field(Duration duration);
 
 }  // namespace metastore
 

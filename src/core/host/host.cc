@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/host/election_lines.h"
 #include "core/host/port/remedy.h"
 
 namespace metastore {
@@ -79,9 +80,13 @@ void Host::run() {
     if (executors_->observer != nullptr) executors_->observer->on_input(input);
     replica_->step(input, effects);
   }
-  const Duration late = now > wake_at_ ? now - wake_at_ : Duration();
-  if (auto line = times_.record(before, replica_->progress(), late, loop_.now() - now))
-    effects.log_lines.push_back(*std::move(line));
+  const ReplicaProgress after = replica_->progress();
+  const MemberId self = replica_->config().member;
+  if (auto line = times_.record(before, after, loop_.now() - now)) effects.log_lines.push_back(*std::move(line));
+  std::vector<LogLine> lines;
+  if (before.is_leader && now > wake_at_) times_.record_delay(now - wake_at_, self, replica_->members(), lines);
+  add_election_lines(self, before, after, lines);
+  if (!lines.empty()) executors_->logger.log(lines);
   timeline_.record(milestones_of(*replica_, now));
   // The replica does not ask for these turns, because its effects must not depend on the accounting.
   if (replica_->store().can_recount()) loop_.run_soon(*this);

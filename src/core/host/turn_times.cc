@@ -4,9 +4,24 @@
 
 namespace metastore {
 
-std::optional<LogLine> TurnTimes::record(const ReplicaProgress& before, const ReplicaProgress& after, Duration late,
-                                         Duration took) {
-  if (before.is_leader && late > heartbeat_interval) ++missed_heartbeats;
+void TurnTimes::record_delay(Duration late, MemberId self, const Members& members, std::vector<LogLine>& lines) {
+  if (late <= heartbeat_interval) return;
+  ++missed_heartbeats;
+  for (const auto& [id, member] : members.all()) {
+    if (id == self) continue;
+    lines.push_back(
+        {.level = LogLevel::warn,
+         .message =
+             "leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk",
+         .fields = {{"to", raft::describe(id)},
+                    {"heartbeat-interval", duration_field(heartbeat_interval)},
+                    {"expected-duration", duration_field(heartbeat_interval * 2)},
+                    {"exceeded-duration", duration_field(late - heartbeat_interval)}},
+         .is_frequent = true});
+  }
+}
+
+std::optional<LogLine> TurnTimes::record(const ReplicaProgress& before, const ReplicaProgress& after, Duration took) {
   if (after.records_compacted > before.records_compacted)
     compaction_nanoseconds.record(static_cast<std::uint64_t>(took.nanoseconds()));
   if (after.applied == before.applied || took <= slow_apply) return std::nullopt;

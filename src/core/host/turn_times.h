@@ -6,11 +6,13 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "core/base/histogram.h"
 #include "core/base/log_line.h"
 #include "core/base/time.h"
 #include "core/replica/boundary/metrics.h"
+#include "core/replica/stored/members.h"
 
 namespace metastore {
 
@@ -18,9 +20,10 @@ namespace metastore {
 inline constexpr std::array<std::uint64_t, 13> turn_bounds = doubling_from<13>(1'000'000);
 
 struct TurnTimes {
-  /// The turn began `late` after the time that the replica asked for. Returns a warning if it was slow.
-  std::optional<LogLine> record(const ReplicaProgress& before, const ReplicaProgress& after, Duration late,
-                                Duration took);
+  /// Returns a warning if the turn was slow.
+  std::optional<LogLine> record(const ReplicaProgress& before, const ReplicaProgress& after, Duration took);
+  /// A leader's turn has begun `late` after the time that it asked for. Warns for each peer, if a heartbeat is missed.
+  void record_delay(Duration late, MemberId self, const Members& members, std::vector<LogLine>& lines);
 
   Duration slow_apply = Duration::max();  ///< A turn that applies entries is slow beyond this time.
   Duration heartbeat_interval = Duration::max();

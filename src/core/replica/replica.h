@@ -35,7 +35,9 @@ class Replica {
   Instant awaits_leader_until(Instant now, Instant deadline) const { return parts_.leader.awaits_until(now, deadline); }
   ReplicaMetrics metrics() const;
   ReplicaProgress progress() const {
-    return {state_.applied_index, state_.store().freed_records(), state_.is_leader()};
+    return {state_.applied_index, state_.store().freed_records(),
+            state_.is_leader(),   state_.raft.role(),
+            state_.raft.term(),   state_.raft.leader()};
   }
   const Members& members() const { return state_.members; }
   /// The state of each peer, as this member knows it. Empty unless this member leads.

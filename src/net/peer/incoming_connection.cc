@@ -228,6 +228,7 @@ void PeerAcceptor::IncomingConnection::flush() {
     pong.wants_reversal = has_asked_reversal_ = wants_reversal();
     pong.confirms_caller = channel(Lane::urgent).process().is_accepted(hello_.from);
     if (hello_.lane == Lane::bulk) acceptor_.context_.health.pad(loop().now(), hello_.from.member, pong);
+    if (hello_.lane == Lane::urgent) pong.clock = loop().wall_now();
     append_frame(outgoing_, FrameKind::pong, encode(pong));
   }
   if (outgoing_.empty()) return;

@@ -283,12 +283,29 @@ void PeerChannel::on_pong(OutgoingConnection& connection, const Ping& pong) {
   const std::optional<Duration> round_trip = pings_.on_pong(now(), pong.number, confirms);
   if (lane_ == Lane::urgent) {
     if (round_trip) traffic_.round_trip_nanoseconds.record(static_cast<std::uint64_t>(round_trip->nanoseconds()));
+    if (round_trip) compare_clocks(pong.clock, *round_trip);
     for (const auto& [key, channel] : context_.link.channels()) channel->reversal_dialer_.dial_if_confirmed();
   }
   if (is_awaited) context_.link.acceptor().review_soon();
   if (successor_ != nullptr && pings_.has_answered(draining_ping_)) return use(*successor_);
   // A peer that was down may need the URLs to respond.
   if (pong.number == 0 && pong.urls_index && context_.directory.has_news_for(*pong.urls_index)) probe();
+}
+
+void PeerChannel::compare_clocks(WallTime theirs, Duration round_trip) {
+  if (theirs.unix_nanoseconds <= 0 || now() < compares_clocks_at_) return;
+  // The peer has read its clock at any time of the round trip. Source: etcd's probing_status.go, for the other figures.
+  const std::int64_t middle = context_.ports.loop.wall_now().unix_nanoseconds - round_trip.nanoseconds() / 2;
+  const std::int64_t ahead = theirs.unix_nanoseconds - std::max<std::int64_t>(middle, 0);
+  const Duration drift = Duration::nanoseconds(std::max(ahead, -ahead));
+  if (drift <= Duration::seconds(1) + round_trip / 2) return;
+  compares_clocks_at_ = now() + Duration::seconds(30);
+  context_.ports.logger.log({{LogLevel::warn,
+                              "prober found high clock drift",
+                              {{"round-tripper-name", std::string("ROUND_TRIPPER_RAFT_MESSAGE")},
+                               {"remote-peer-id", raft::describe(peer_)},
+                               {"clock-drift", duration_field(drift)},
+                               {"rtt", duration_field(round_trip)}}}});
 }
 
 void PeerChannel::on_replacement(OutgoingConnection& connection) {

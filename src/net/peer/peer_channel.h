@@ -86,6 +86,7 @@ class PeerChannel final : private port::Task {
 
   // Events of the connections.
   void on_pong(OutgoingConnection& connection, const Ping& pong);
+  void compare_clocks(WallTime theirs, Duration round_trip);
   void on_replacement(OutgoingConnection& connection);
   void on_waiting_process(OutgoingConnection& connection);
   void on_refusal(const OutgoingConnection& connection, const Refusal& refusal);
@@ -133,6 +134,7 @@ class PeerChannel final : private port::Task {
   std::uint64_t draining_ping_ = 0;
   Instant pings_at_;
   bool owes_ping_ = false;
+  Instant compares_clocks_at_;
 
   std::optional<bool> reported_connected_;   ///< The last report to the replica.
   bool is_loss_logged_ = false;              ///< Since the last welcome.

@@ -93,12 +93,13 @@ std::string encode(const Ping& ping) {
     out.u64(urls.size());
     for (const std::string& url : urls) out.bytes(url);
   }
-  if (ping.report_number == 0) return bytes;
+  if (ping.report_number == 0 && ping.clock == WallTime()) return bytes;
   out.u64(ping.report_number);
   write_value(out, ping.report);
   write_value(out, ping.is_receiving);
   write_value(out, ping.wants_probes);
   out.bytes(std::string(ping.padding, '\0'));
+  if (ping.clock != WallTime()) write_value(out, ping.clock);
   return bytes;
 }
 
@@ -176,6 +177,8 @@ Ping decode_ping(BytesView bytes) {
   read_value(in, ping.wants_probes);
   ping.padding = in.bytes().size();
   if (in.ok()) ping.report_number = number;
+  if (in.ok() && !in.at_end()) read_value(in, ping.clock);
+  if (!in.ok()) ping.clock = {};
   return ping;
 }
 

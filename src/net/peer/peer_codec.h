@@ -98,6 +98,8 @@ struct Ping {
   bool is_receiving = false;  ///< Bytes of an unfinished large message arrive from the receiver of this ping.
   bool wants_probes = false;  ///< A large message of the sender is lost.
   std::size_t padding = 0;    ///< So many zeros follow the report.
+  // From 0.9 on.
+  WallTime clock = {};  ///< The sender's, in a pong on the urgent lane. It is only for a warning. 0: none.
 };
 
 enum class RefusalReason : std::uint8_t {

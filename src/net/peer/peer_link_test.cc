@@ -178,6 +178,19 @@ struct SilentPeer final : port::Acceptor, port::ConnectionUser {
   bool is_reading_paused = false;
 };
 
+TEST_CASE("a peer whose clock is off gets a warning twice a minute") {
+  Pair pair(chopping, 1);
+  pair.meet();
+  const auto warnings = [&] {
+    return std::ranges::count(pair.one.lines, "prober found high clock drift", &LogLine::message);
+  };
+  pair.run(Duration::seconds(5));
+  CHECK(warnings() == 0);
+  pair.two->loop.jump(Duration::seconds(2));
+  pair.run(Duration::seconds(55));
+  CHECK(warnings() == 2);
+}
+
 TEST_CASE("a silent peer is reported as lost, not as unreachable") {
   World world;
   NetworkSim network(world, Prng(1, "network"), calm);

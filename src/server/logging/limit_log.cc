@@ -18,11 +18,14 @@ void LimitLog::log(const std::vector<LogLine>& lines) {
   std::vector<LogLine> passed;
   for (const LogLine& line : lines) {
     const Limit limit = limit_of(line);
-    if (limit == nullptr && line.message != denied_call_message && line.message != prefix_full_message) {
+    const bool is_refusal = line.message == denied_call_message || line.message == prefix_full_message;
+    if (limit == nullptr && !is_refusal && !line.is_frequent) {
       passed.push_back(line);
       continue;
     }
-    Count& count = limit != nullptr ? counts_[name(limit)] : refusals_[get_as<std::string>(line.fields[0].value)];
+    Count& count = limit != nullptr
+                       ? counts_[name(limit)]
+                       : others_[is_refusal ? get_as<std::string>(line.fields[0].value) : std::string(line.message)];
     if (++count.total == 1 || loop_.now() >= count.period_began + limit_period) count = {count.total, 0, loop_.now()};
     if (++count.logged > limit_lines_max) continue;
     std::vector<LogField>& fields = passed.emplace_back(line).fields;

@@ -1,5 +1,6 @@
 // Counts the lines that report a limit (core/base/limit_line.h), and passes on only a few of them. It adds the limit's
-// value and the flag that raises it. It also thins out the lines of refusal_lines.h. All others pass unchanged.
+// value and the flag that raises it. It also thins out frequent lines, and those of refusal_lines.h. All
+// others pass unchanged.
 #ifndef METASTORE_SERVER_LOGGING_LIMIT_LOG_H_
 #define METASTORE_SERVER_LOGGING_LIMIT_LOG_H_
 
@@ -34,7 +35,7 @@ class LimitLog final : public port::Logger {
   const port::Loop& loop_;
   port::Logger& log_;
   std::map<std::string_view, Count> counts_;
-  std::map<std::string, Count> refusals_;  ///< By call.
+  std::map<std::string, Count> others_;  ///< Refusals by their calls, and frequent lines by their messages.
 };
 
 }  // namespace metastore::server

@@ -34,6 +34,8 @@ void append_value(std::string& out, const LogField& field) {
   }
 }
 
+std::string_view message_of(const LogLine& line) { return line.sentence.empty() ? line.message : line.sentence; }
+
 std::string caller_of(const LogLine& line) {
   return std::string(short_path(line.source.file)) + ":" + std::to_string(line.source.line);
 }
@@ -45,7 +47,7 @@ void append_console_line(std::string& out, WallTime time, const LogLine& line) {
       .append("\t")
       .append(caller_of(line))
       .append("\t")
-      .append(line.message);
+      .append(message_of(line));
   for (const LogField& field : line.fields) {
     out += &field == &line.fields.front() ? "\t{" : ", ";
     append_string(out, field.key);
@@ -66,7 +68,7 @@ void append_log_line(std::string& out, WallTime time, const LogLine& line, LogFo
   out += "\",\"caller\":";
   append_string(out, caller_of(line));
   out += ",\"msg\":";
-  append_string(out, line.message);
+  append_string(out, message_of(line));
   for (const LogField& field : line.fields) {
     out += ',';
     append_string(out, field.key);

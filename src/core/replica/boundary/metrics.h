@@ -14,6 +14,7 @@
 #include "core/base/time.h"
 #include "core/kv/counts.h"
 #include "core/lease/lessor.h"
+#include "core/raft/raft.h"
 
 namespace metastore {
 
@@ -52,6 +53,9 @@ struct ReplicaProgress {
   LogIndex applied;
   std::uint64_t records_compacted = 0;
   bool is_leader = false;
+  raft::Role role = raft::Role::follower;
+  Term term;
+  MemberId leader;
 };
 
 /// What the replica itself counts.

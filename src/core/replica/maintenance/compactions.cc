@@ -81,8 +81,9 @@ void Compactions::free_some(Instant now, Effects& effects) {
   if (std::exchange(is_under_way_, false)) {
     state_.counts.compaction_milliseconds.record(static_cast<std::uint64_t>((now - began_).milliseconds()));
     state_.counts.compacted_at = now;
-    effects.log_lines.push_back(
-        {LogLevel::info, "finished scheduled compaction", {{"compact-revision", revision_.value()}}});
+    effects.log_lines.push_back({LogLevel::info,
+                                 "finished scheduled compaction",
+                                 {{"compact-revision", revision_.value()}, {"took", duration_field(now - began_)}}});
   }
   for (Reply& reply : std::exchange(waiting_, {})) calls_.answer(reply.key, std::move(reply.message), effects);
 }

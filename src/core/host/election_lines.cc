@@ -1,0 +1,35 @@
+#include "core/host/election_lines.h"
+
+#include <array>
+#include <string>
+
+#include "core/base/text.h"
+
+namespace metastore {
+
+void add_election_lines(MemberId self, const ReplicaProgress& before, const ReplicaProgress& after,
+                        std::vector<LogLine>& lines) {
+  if (before.role == after.role && before.term == after.term && before.leader == after.leader) return;
+  const auto name = [](MemberId id) { return hexadecimal(id.value()); };
+  const auto add = [&](std::string_view prefix, std::string_view step, const std::string& rest, Term term) {
+    lines.push_back({.message = step,
+                     .fields = {{"logger", std::string("raft")}},
+                     .sentence = std::string(prefix) + name(self) + " " + std::string(step) + rest + " at term " +
+                                 std::to_string(term.value()),
+                     .is_frequent = true});
+  };
+  if (before.role != after.role || before.term != after.term) {
+    constexpr std::array<std::string_view, 4> steps = {"became follower", "became pre-candidate", "became candidate",
+                                                       "became leader"};
+    const bool continues = before.role == raft::Role::pre_candidate || after.role == raft::Role::leader;
+    if (after.role != raft::Role::follower && !continues) add("", "is starting a new election", "", before.term);
+    add("", steps[static_cast<std::size_t>(after.role)], "", after.term);
+  }
+  if (before.leader == after.leader) return;
+  constexpr std::string_view node = "raft.node: ";
+  if (before.leader == MemberId()) return add(node, "elected leader", " " + name(after.leader), after.term);
+  if (after.leader == MemberId()) return add(node, "lost leader", " " + name(before.leader), after.term);
+  add(node, "changed leader", " from " + name(before.leader) + " to " + name(after.leader), after.term);
+}
+
+}  // namespace metastore
