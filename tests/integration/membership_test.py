@@ -9,7 +9,7 @@ from tests.integration.clients import Load, check_values
 from tests.integration.servers import (HOST, KEEPS_STATE, Cluster, Server, etcdctl, eventually, free_ports, ids,
                                        needs_storage)
 from tests.options import GRPC_CLIENT, METASTORE
-from tests.waiting import READY_SECONDS, wait_until
+from tests.waiting import READY_SECONDS
 
 # By default a member counts only after it has been connected for five seconds.
 SETTLED_SOON = "--limits=peer_settled_ms=100"
@@ -107,16 +107,9 @@ class Membership(unittest.TestCase):
                 self.assertIn("remove it with 'member remove'", wiped.stderr)
             self.check(eventually(lambda: etcdctl(others[0].endpoint, "member", "remove", ids(others[0])["m3"]),
                                   "unhealthy cluster"))
-
-            def refusal_by(peer):
-                only = f"--initial-cluster=m3={lost.peer_url},{peer.name}={peer.peer_url}"
-                return subprocess.run(lost.command() + ["--initial-cluster-state=existing", only], capture_output=True,
-                                      text=True, timeout=60, check=False).stderr
-
-            # The leader lists a removed member for one more heartbeat interval, to tell it of its removal.
-            for peer in others:
-                wait_until(lambda peer=peer: "the cluster has no member with the peer URLs" in refusal_by(peer))
-            self.assertIn("add it with 'member add'", refusal_by(others[0]))
+            removed = subprocess.run(lost.command() + ["--initial-cluster-state=existing"], capture_output=True,
+                                      text=True, timeout=60, check=False)
+            self.assertIn("add it with 'member add'", removed.stderr)
             self.add(others[0], lost)
             lost.arguments.append("--initial-cluster-state=existing")
             lost.start()

@@ -138,19 +138,32 @@ void PeerInquiry::ask() {
   }
   open_ = questions_.size();
   if (open_ == 0) return end();
-  loop_.run_at(*this, std::min(ends_at_, loop_.now() + question_time));
+  loop_.run_at(*this, std::min(ends_at(), loop_.now() + question_time));
 }
 
 bool PeerInquiry::is_helpful(const std::optional<Roster>& roster) const {
   if (!roster.has_value()) return false;
   if (subject_.cluster != ClusterId() && roster->from.cluster != subject_.cluster) return false;
-  if (subject_.wanted.empty()) return true;
-  return std::any_of(roster->peers.begin(), roster->peers.end(), [this](const Peer& peer) {
+  return subject_.wanted.empty() || wanted_in(*roster) != nullptr;
+}
+
+const Peer* PeerInquiry::wanted_in(const Roster& roster) const {
+  const auto found = std::ranges::find_if(roster.peers, [this](const Peer& peer) {
     std::vector<std::string> urls = peer.urls;
     // Comparing whole strings is a total order.
     std::sort(urls.begin(), urls.end());
     return urls == subject_.wanted;
   });
+  return found == roster.peers.end() ? nullptr : &*found;
+}
+
+bool PeerInquiry::objects(const std::optional<Roster>& roster) const {
+  return subject_.doubt > Duration() && is_helpful(roster) && wanted_in(*roster)->data_id.is_known();
+}
+
+bool PeerInquiry::suffices_page() const {
+  // Only the first useful page is kept, so it may be older than the other answers.
+  return is_helpful(page_) && objections_.empty() && !(roster_ && objects(page_));
 }
 
 void PeerInquiry::on_answered(Roster roster, const std::string& url) {
@@ -161,7 +174,10 @@ void PeerInquiry::on_answered(Roster roster, const std::string& url) {
   std::erase_if(roster.peers, [&self](const Peer& peer) { return peer.id == self.id; });
   roster.peers.push_back(std::move(self));
   roster_ = std::move(roster);
-  if (is_helpful(roster_)) return end();
+  if (objections_.empty()) objected_at_ = loop_.now();
+  objections_.erase(roster_->from.member);
+  if (objects(roster_)) objections_.emplace(roster_->from.member, roster_);
+  if (is_helpful(roster_) && objections_.empty()) return end();
   // The asked member may not have applied the wanted change yet.
   on_failed();
 }
@@ -172,8 +188,8 @@ void PeerInquiry::on_members_page(Roster roster) {
 
 void PeerInquiry::on_failed() {
   if (--open_ > 0 || has_ended_) return;
-  if (!subject_.asks_again || is_helpful(page_)) return end();
-  loop_.run_at(*this, std::min(ends_at_, loop_.now() + pause));
+  if (!subject_.asks_again || suffices_page()) return end();
+  loop_.run_at(*this, std::min(ends_at(), loop_.now() + pause));
 }
 
 void PeerInquiry::end() {
@@ -183,7 +199,7 @@ void PeerInquiry::end() {
 }
 
 void PeerInquiry::run() {
-  if (loop_.now() >= ends_at_ || is_helpful(page_)) return end();
+  if (loop_.now() >= ends_at() || suffices_page()) return end();
   ask();
 }
 

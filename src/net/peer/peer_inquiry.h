@@ -4,6 +4,8 @@
 #ifndef METASTORE_NET_PEER_PEER_INQUIRY_H_
 #define METASTORE_NET_PEER_PEER_INQUIRY_H_
 
+#include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -28,6 +30,9 @@ class PeerInquiry final : private port::Task {
     /// Also asks for etcd's page /members. Its answer counts only once the other questions of a round have failed.
     bool asks_etcd = false;
     bool is_one_process = false;  ///< All URLs lead to one process, so it also ends if that process is no member yet.
+    /// A peer that lists the wanted member as started may not have dropped its removed predecessor yet. It is asked
+    /// again for this time. No other answer counts unless it has changed its own.
+    Duration doubt = {};
   };
 
   /// Starts at once, and runs `done` once at the end. The ports and `done` outlive it.
@@ -39,6 +44,7 @@ class PeerInquiry final : private port::Task {
   /// The useful answer, else the newest one. The member that gave it is among `peers`, with the URL that was asked.
   /// In an answer of etcd's, only the cluster of `from` is set, and members that have run have DataId::under_etcd().
   const std::optional<Roster>& roster() const {
+    if (!objections_.empty()) return objections_.begin()->second;
     return !is_helpful(roster_) && page_ && (!roster_ || is_helpful(page_)) ? page_ : roster_;
   }
   /// How a process has answered that is no member yet.
@@ -56,6 +62,12 @@ class PeerInquiry final : private port::Task {
   void on_members_page(Roster roster);
   void on_failed();
   bool is_helpful(const std::optional<Roster>& roster) const;
+  /// Whether it is in doubt.
+  bool objects(const std::optional<Roster>& roster) const;
+  /// Null if it is not listed.
+  const Peer* wanted_in(const Roster& roster) const;
+  bool suffices_page() const;
+  Instant ends_at() const { return objections_.empty() ? ends_at_ : std::min(ends_at_, objected_at_ + subject_.doubt); }
   void end();
   void run() override;
 
@@ -68,7 +80,9 @@ class PeerInquiry final : private port::Task {
   std::size_t open_ = 0;
   bool has_ended_ = false;
   std::optional<Roster> roster_;
-  std::optional<Roster> page_;  ///< From /members.
+  std::optional<Roster> page_;                            ///< From /members.
+  std::map<MemberId, std::optional<Roster>> objections_;  ///< The answers that are in doubt, by their senders.
+  Instant objected_at_;
   std::optional<PeerIdentity> waiting_;
   std::string failure_;
 };

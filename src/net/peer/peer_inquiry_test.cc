@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <functional>
 #include <utility>
 
 #include "core/replica/stored/members.h"
@@ -89,6 +90,31 @@ TEST_CASE("an inquiry repeats until the wanted member is in the answer, or until
 
   asked.world.after(Duration::seconds(1), addition);
   CHECK(asked.ask(subject)->peers.size() == 3);
+}
+
+TEST_CASE("a peer that lists the wanted member as started is asked again, and no other peer overrules it") {
+  Asked asked;
+  asked.link.set_peers({peer(3, 103)});
+  PeerLink second({MemberId(2), ClusterId(9), DataId(102), Incarnation(1)}, {}, 1,
+                  {asked.loop, asked.network, asked, asked});
+  const auto listener = std::move(asked.network.listen("127.0.0.1", 2'382, second.acceptor())).value();
+  const Peer successor{.id = MemberId(4), .urls = {url(3)}};
+  second.set_peers({successor});
+  struct Later final : port::Task {
+    explicit Later(std::function<void()> action) : act(std::move(action)) {}
+    void run() override { act(); }
+    std::function<void()> act;
+  } accept([&] { listener->accept(); }), replace([&] { asked.link.set_peers({successor}); });
+  const PeerInquiry::Subject subject{
+      .urls = {url(1), url(2)}, .wanted = {url(3)}, .patience = Duration::seconds(20), .doubt = Duration::seconds(2)};
+  asked.world.after(Duration::seconds(1), accept);
+  const Instant began = asked.loop.now();
+  CHECK(asked.ask(subject)->peers.front() == peer(3, 103));
+  CHECK(asked.loop.now() < began + Duration::seconds(3));
+
+  asked.world.after(Duration::seconds(1), replace);
+  CHECK(asked.ask({.urls = {url(1)}, .wanted = {url(3)}, .patience = subject.patience, .doubt = subject.doubt})
+            ->peers.front() == successor);
 }
 
 TEST_CASE("an answer of another cluster counts only if the wanted cluster gives none") {

@@ -370,6 +370,8 @@ std::optional<net::PeerInquiry::Subject> inquiry_of(const Configuration& flags, 
   if (is_joining) {
     subject.wanted = flags.advertise_peer_urls;
     subject.patience = net::call_patience(limits);
+    // A leader lists a removed member for one more heartbeat interval, and a follower may lag by another.
+    subject.doubt = flags.member.config.heartbeat_interval * 2 + asking_patience;
   }
   return subject;
 }
