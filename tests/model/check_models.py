@@ -150,6 +150,7 @@ CASES = [
         "LEARNS_ONLY_COMMITTED": "a peer uses only committed URLs",
         "LEARNS_ONLY_NEWER": "a peer never returns to an older URL",
         "REVERSAL_NEEDS_TLS": "no plain connection opens",
+        "RESPONDS_WHEN_STORED": "the follower knows an answered update",
     }),
     Case("handover", "lasting faults", {}, {"VOTERS": 6}, {
         "KEEPS_ALL_VOTERS": LEADS_TWICE,

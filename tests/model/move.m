@@ -33,6 +33,8 @@ const
   LEARNS_ONLY_NEWER: true;
   -- A reversed connection to an https member is encrypted.
   REVERSAL_NEEDS_TLS: true;
+  -- The response to an update waits for one more entry, with which a quorum stores the commit of the update.
+  RESPONDS_WHEN_STORED: true;
 
 type
   Url: 0..UPDATES;
@@ -56,6 +58,8 @@ type
 
 var
   committed: Url;
+  stored: Url;    -- The follower's disk has the commit of this update.
+  answered: Url;  -- The client has the response to this one.
   process: array [1..2] of Process;
   peer: array [Role] of Peer;
   -- For the invariants: a peer has restarted when the other one had left the first process, and both knew of the move.
@@ -95,13 +99,27 @@ begin
 end;
 
 startstate "the first process runs"
-begin committed := 0; clear process; clear peer; is_left_behind := false; process[1].state := RUNNING; end;
+begin committed := 0; stored := 0; answered := 0; clear process; clear peer; is_left_behind := false; process[1].state := RUNNING; end;
 
 rule "member update" committed < UPDATES ==>
 begin
   committed := committed + 1;
   learn(LEADER, committed);
   if process[2].flags = committed then process[2].is_misplaced := false; end;
+end;
+
+rule "the update is answered" answered < committed ==>
+begin
+  answered := committed;
+  if RESPONDS_WHEN_STORED then learn(FOLLOWER, committed); stored := committed; end;
+end;
+
+-- The other restarts below keep what the peer knows.
+rule "the follower crashes before it has stored a commit" stored < peer[FOLLOWER].known & !is_left_behind ==>
+begin
+  clear peer[FOLLOWER];
+  peer[FOLLOWER].known := stored;
+  for run: 1..2 do process[run].is_confirmed[FOLLOWER] := false; end;
 end;
 
 ruleset url: Url do
@@ -180,6 +198,9 @@ invariant "a copy never votes"
 invariant "an update cuts no member off"
   process[1].has_replicated & process[1].is_confirmed[LEADER] & process[1].known = committed &
   process[2].state = UNSTARTED -> may_reverse(LEADER, 1);
+
+-- Otherwise it cannot elect a leader with the moved member, while the former leader is down.
+invariant "the follower knows an answered update" answered <= peer[FOLLOWER].known;
 
 cover "a restarted peer reaches the member at its former URL"
   peer[FOLLOWER].known = UPDATES & peer[FOLLOWER].dialed = 0 & peer[FOLLOWER].sends_to[0] = 1;

@@ -25,6 +25,7 @@
 #include "core/replica/requests/proposal_router.h"
 #include "core/replica/requests/reconfiguration.h"
 #include "core/replica/requests/rewrites.h"
+#include "core/replica/requests/update_replies.h"
 #include "core/replica/snapshots/checkpoint_schedule.h"
 #include "core/replica/snapshots/snapshot_exchange.h"
 #include "core/replica/values/prefetcher.h"
@@ -39,6 +40,7 @@ struct Parts {
         leader(state, calls),
         changes(state, calls),
         proposals(state, calls, changes, checkpoints),
+        update_replies(state, calls, proposals),
         large_transactions(state, calls.waiting),
         rewrites(state, calls.waiting, checkpoints),
         leader_calls(state, calls),
@@ -66,6 +68,7 @@ struct Parts {
   LeaderObserver leader;
   Reconfiguration changes;
   ProposalRouter proposals;
+  UpdateReplies update_replies;
   LargeTransactions large_transactions;
   Rewrites rewrites;
   LeaderCalls leader_calls;
@@ -89,7 +92,7 @@ struct Parts {
   InitialRoot initial_root;
   METASTORE_FIELDS(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
                    space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers,
-                   prefetcher, values, pace, replacements, quotas, health, initial_root, rewrites);
+                   prefetcher, values, pace, replacements, quotas, health, initial_root, rewrites, update_replies);
 };
 
 }  // namespace metastore

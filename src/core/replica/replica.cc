@@ -121,6 +121,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   }
   while (auto taken = parts_.rewrites.take()) parts_.proposals.append(now, *std::move(taken), effects);
   parts_.compactions.propose_if_due(now, effects);
+  parts_.update_replies.run(now, effects);
   parts_.space.run(now, effects);
   parts_.comparison.run(now, effects);
   parts_.publication.run(now, effects);
@@ -231,13 +232,13 @@ Instant Replica::wake_at(Instant now) const {
     return now;
   }
   // The binding names every part, so that a new part does not compile without its own wake_at().
-  const auto& [checkpoints, snapshots, leader, changes, proposals, large_transactions, rewrites,
+  const auto& [checkpoints, snapshots, leader, changes, proposals, update_replies, large_transactions, rewrites,
                leader_calls, logins, leases, space, comparison, key_hashes, backups, compactions, defragmentation,
                transfers, publication, peers, prefetcher, values, pace, replacements, quotas, health, initial_root] =
       parts_;
   const auto earliest = [now](const auto&... part) { return std::min({part.wake_at(now)...}); };
   return std::min(
-      {earliest(checkpoints, snapshots, leader, changes, proposals, large_transactions, rewrites,
+      {earliest(checkpoints, snapshots, leader, changes, proposals, update_replies, large_transactions, rewrites,
                 leader_calls, logins, leases, space, comparison, key_hashes, backups, compactions, defragmentation,
                 transfers, publication, peers, prefetcher, values, pace, replacements, quotas, health, initial_root),
        state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(), calls_.watches.wake_at(),
@@ -295,7 +296,9 @@ void Replica::apply_committed(Instant now, Effects& effects) {
     } else {
       state_.applied_index = entry.index;
       const std::optional<Waiting::Key> key = parts_.proposals.take(entry);
-      if (entry.type == raft::EntryType::conf_change) parts_.changes.apply(entry, key, effects);
+      if (entry.type == raft::EntryType::conf_change) {
+        if (auto reply = parts_.changes.apply(entry, key, effects)) parts_.update_replies.add(*key, *std::move(reply));
+      }
     }
     if (keeps_applied_) note_applied(entry.term, &entry);
     state_.unsaved_entries_bytes += raft::size_bytes(entry);

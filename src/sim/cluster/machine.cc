@@ -320,6 +320,7 @@ void Machine::on_input(const Input& input) {
 }
 
 void Machine::on_effects(const Effects& effects) {
+  replies_ += effects.replies.size();
   encoded_.clear();
   Encoder encoder(encoded_);
   write_value(encoder, effects);

@@ -76,6 +76,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   void on_boot_refused(const server::BootError& error, std::string_view damaged_path);
   /// Failed boots count too.
   std::uint64_t boots() const { return boots_; }
+  std::uint64_t replies() const { return replies_; }
   /// Asks the process to stop. It ends once it has replied to all requests.
   void drain();
   /// Kills the process. What it wrote stays with the operating system.
@@ -221,6 +222,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
                                   around_.oracles.causes().damaged_snapshots};
   MessageFaults message_faults_;
   std::uint64_t boots_ = 0;
+  std::uint64_t replies_ = 0;
   Disks disks_{around_, number_, boots_};
   ArchiveDisk archive_{around_.plan, around_.world, number_};
   CryptoSim crypto_;

@@ -162,6 +162,7 @@ std::string Story::execute(const std::vector<std::string>& words, std::string_vi
   if (simulation_ == nullptr) return "wrong: a scenario begins with `cluster`\n";
   if (verb == "schedule") return schedule(input);
   if (verb == "advance") return advance(words);
+  if (verb == "await_response") return await_response();
   if (verb == "name") return name(words);
   if (verb == "status") return status();
   if (verb == "members") return members();
@@ -202,6 +203,18 @@ std::string Story::advance(const std::vector<std::string>& words) {
   if (!duration) return "wrong: advance DURATION\n";
   const Instant limit = simulation_->now() + *duration;
   while (simulation_->now() < limit && step()) {
+  }
+  return "ok\n";
+}
+
+std::string Story::await_response() {
+  const auto replies = [this] {
+    std::uint64_t count = 0;
+    for (const auto& machine : simulation_->machines()) count += machine->replies();
+    return count;
+  };
+  for (const std::uint64_t before = replies(); replies() == before;) {
+    if (!step()) return "no response\n";
   }
   return "ok\n";
 }

@@ -73,6 +73,7 @@ class Story {
   std::string begin(const std::vector<std::string>& words, std::string_view input);
   std::string schedule(std::string_view input);
   std::string advance(const std::vector<std::string>& words);
+  std::string await_response();
   std::string name(const std::vector<std::string>& words);
   std::string status() const;
   /// As the leader knows them.

@@ -79,7 +79,8 @@ bool Reconfiguration::is_caught_up(MemberId learner) const {
          found->match_index.value() >= state_.raft.last_index().value() / 10 * 9;
 }
 
-void Reconfiguration::apply(const raft::Entry& entry, std::optional<Waiting::Key> key, Effects& effects) {
+std::optional<Bytes> Reconfiguration::apply(const raft::Entry& entry, std::optional<Waiting::Key> key,
+                                            Effects& effects) {
   const std::optional<Replacement> before = state_.members.replacement();
   const MembershipChange change = state_.members.apply_conf_change(entry);
   effects.log_lines.push_back(line_of(change));
@@ -95,13 +96,15 @@ void Reconfiguration::apply(const raft::Entry& entry, std::optional<Waiting::Key
                                   {"member-id", raft::describe(named.successor.id)}}});
   }
   if (change.kind == MembershipChange::Kind::remove) on_disconnected(change.member.id);
-  if (!key.has_value()) return;
+  if (!key.has_value()) return std::nullopt;
+  if (change.kind == MembershipChange::Kind::update) return members_response(state_.header(), state_.members);
   const bool is_addition =
       change.kind == MembershipChange::Kind::add || change.kind == MembershipChange::Kind::add_learner;
   calls_.answer(*key,
                 is_addition ? member_add_response(state_.header(), state_.members, change.member.id)
                             : members_response(state_.header(), state_.members),
                 effects);
+  return std::nullopt;
 }
 
 void Reconfiguration::report_missing_majority(Instant now, Effects& effects) {

@@ -34,8 +34,8 @@ class Reconfiguration {
   /// Why the leader must not propose the change. Requires: can_judge().
   std::optional<ErrorCode> forbidden(BytesView command) const;
 
-  /// `key`: the client's request, if this member received it.
-  void apply(const raft::Entry& entry, std::optional<Waiting::Key> key, Effects& effects);
+  /// `key`: the client's request, if this member received it. Returns the response to an update, which is not sent yet.
+  [[nodiscard]] std::optional<Bytes> apply(const raft::Entry& entry, std::optional<Waiting::Key> key, Effects& effects);
   /// After a conversion: logs how many voters have left etcd, while these are too few to elect a leader.
   void report_missing_majority(Instant now, Effects& effects);
   /// The member table and Raft's configuration name the same voters and learners.
