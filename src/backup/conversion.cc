@@ -29,7 +29,11 @@ namespace {
 
 constexpr const char* start_etcd_once = "start etcd, write a key, and stop it with SIGTERM";
 
-StorageError lacks_log() { return {"it has a database but no log", "if etcd ran with --wal-dir, give the same flag"}; }
+StorageError lacks_log() {
+  return {"it has a database but no log",
+          "if etcd ran with --wal-dir, give the same flag. If member/snap/db is a backup, make a new data directory "
+          "from it with 'metastore snapshot restore'"};
+}
 
 /// What etcd would start from.
 struct EtcdMember {

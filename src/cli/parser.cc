@@ -1,11 +1,11 @@
 #include "cli/parser.h"
 
 #include <algorithm>
-#include <numeric>
 #include <string>
 
 #include "cli/absent_flags.h"
 #include "cli/help.h"
+#include "cli/suggestion.h"
 #include "core/base/text.h"
 
 namespace metastore::cli {
@@ -30,41 +30,6 @@ std::string alternatives(const std::vector<std::string_view>& words) {
     list.append(i == 0 ? "" : i + 1 < words.size() ? ", " : " or ") += words[i];
   return list;
 }
-
-/// Finds the name that was probably meant: one that is two edits away at most, or one that the typed word begins.
-class Suggestion {
- public:
-  explicit Suggestion(std::string_view typed) : typed_(typed) {}
-
-  void consider(std::string_view name, const std::string& shown) {
-    std::size_t cost = edits_to(name);
-    if (cost > 2 || (2 * cost >= name.size() && !std::ranges::is_permutation(name, typed_)))
-      cost = typed_.size() > 2 && name.starts_with(typed_) ? 3 : SIZE_MAX;
-    if (cost >= best_cost_) return;
-    best_cost_ = cost;
-    best_ = shown;
-  }
-  std::string clause() const { return best_.empty() ? "" : " (did you mean " + best_ + "?)"; }
-  std::string line() const { return best_.empty() ? "" : "Did you mean " + best_ + "?\n"; }
-
- private:
-  /// The Levenshtein distance.
-  std::size_t edits_to(std::string_view name) const {
-    std::vector<std::size_t> edits(name.size() + 1);
-    std::iota(edits.begin(), edits.end(), 0);
-    for (const char letter : typed_) {
-      std::size_t diagonal = edits[0]++;
-      for (std::size_t i = 1; i < edits.size(); ++i)
-        diagonal =
-            std::exchange(edits[i], std::min({edits[i] + 1, edits[i - 1] + 1, diagonal + (letter != name[i - 1])}));
-    }
-    return edits.back();
-  }
-
-  std::string_view typed_;
-  std::string best_;
-  std::size_t best_cost_ = SIZE_MAX;
-};
 
 /// Outside a group it looks at all commands of both programs, so "restore" finds "snapshot restore".
 Suggestion suggest_command(const Arguments& group, std::string_view word) {

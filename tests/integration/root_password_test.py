@@ -1,6 +1,7 @@
 """--initial-root-password-file on real members. The simulator adds the crashes."""
 
 import contextlib
+import shutil
 import subprocess
 import unittest
 from pathlib import Path
@@ -30,6 +31,20 @@ class RootPassword(unittest.TestCase):
     def restart(self, member):
         member.terminate()
         member.start()
+
+    def test_a_misspelt_key_refuses_only_a_new_cluster(self):
+        with Server(METASTORE) as member:
+            member.terminate()
+            file = Path(member.directory, "a.yml")
+            settings = [word.removeprefix("--").replace("=", ": ", 1) for word in member.command()[1:]]
+            file.write_text("\n".join([*settings, "initial_root_password_file: password"]))
+            member.arguments.append(f"--config-file={file}")
+            member.start()
+            self.assertIn("(did you mean initial-root-password-file?)", member.log())
+            member.terminate()
+            shutil.rmtree(member.data_directory)
+            refused = subprocess.run(member.command(), capture_output=True, text=True, timeout=60, check=False)
+            self.assertIn("the new cluster would be open to everyone", refused.stderr)
 
     def test_members_await_each_other_and_agree_on_one_password(self):
         cluster = Cluster(METASTORE)

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/suggestion.h"
 #include "core/base/integer.h"
 #include "server/flags/yaml_settings.h"
 
@@ -96,7 +97,13 @@ Status<std::string> take_setting(const YamlSetting& setting, Flags& flags) {
   }
   const auto row = std::ranges::find(cli::member_flags(), flag.substr(0, flag.find('.')), &cli::FlagRow::name);
   if (row == cli::member_flags().end() || flag == "config-file" || flag == "version" || flag == "help-limits") {
-    warn(" is unknown and ignored");
+    std::string dashed = flag;
+    for (char& letter : dashed)
+      letter = letter == '_' ? '-' : letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter | ' ') : letter;
+    cli::Suggestion suggestion(dashed);
+    for (const cli::FlagRow& known : cli::member_flags()) suggestion.consider(known.name, std::string(known.name));
+    warn(" is unknown and ignored" + (suggestion.best() == flag ? "" : suggestion.clause()));
+    if (suggestion.best() == "initial-root-password-file") flags.misspelt_password = flags.warnings.back();
     return Done{};
   }
   if (row->name != flag)

@@ -486,6 +486,8 @@ Result<Configuration, std::string> interpret(const Flags& typed, std::uint64_t m
   if (const Verdict verdict = read_bootstrap_flags(flags, configuration); !verdict) {
     configuration.bootstrap_mistake = with_lines(verdict.error(), flags);
   }
+  if (!flags.misspelt_password.empty() && flags.initial_root_password_file.empty())
+    configuration.new_cluster_mistake = flags.misspelt_password + "; the new cluster would be open to everyone";
   return configuration;
 }
 

@@ -50,6 +50,7 @@ struct Configuration {
   std::string cluster_token;
   bool starts_new_cluster = true;
   bool has_bootstrap_flags = false;
+  std::string new_cluster_mistake;  ///< A sentence that refuses only a start that would create a new cluster.
   std::string bootstrap_mistake;  ///< A sentence that says what to change. If it is empty, initial_cluster has `name`.
   bool keeps_state = true;        ///< False: nothing is written, and a restart begins empty (--engine=memory).
   bool reuses_port = false;

@@ -46,9 +46,10 @@ struct Flags {
   METASTORE_FLAGS(METASTORE_FLAG_FIELD)
 #undef METASTORE_FLAG_FIELD
 
-  std::set<std::string_view> given;               ///< Flags that the user has set.
-  std::vector<cli::AbsentSetting> absent;         ///< Absent flags that were set. Of repetitions only the last is here.
-  std::vector<std::string> warnings;              ///< To be logged: what was ignored.
+  std::set<std::string_view> given;        ///< Flags that the user has set.
+  std::vector<cli::AbsentSetting> absent;  ///< Absent flags that were set. Of repetitions only the last is here.
+  std::vector<std::string> warnings;       ///< To be logged: what was ignored.
+  std::string misspelt_password;  ///< The warning about a key that should have been initial-root-password-file.
   std::map<std::string_view, std::size_t> lines;  ///< Where --config-file sets a flag.
 };
 

@@ -393,7 +393,10 @@ bool is_own(const Configuration& flags, const DirectoryState& directory, const n
 }
 
 Decision decide(const Situation& situation) {
-  return listens(situation.flags, situation.directory) ? decide_by_listening(situation) : decide_at_once(situation);
+  const auto& [flags, directory, answers] = situation;
+  Decision decision = listens(flags, directory) ? decide_by_listening(situation) : decide_at_once(situation);
+  const bool is_refused = decision.outcome == StartOutcome::bootstrap && !flags.new_cluster_mistake.empty();
+  return is_refused ? refusal(flags.new_cluster_mistake) : decision;
 }
 
 }  // namespace metastore::server
