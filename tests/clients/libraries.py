@@ -43,6 +43,11 @@ def install(library: str, build: str) -> Path:
 
 
 def drill_command(library: str, build: str) -> list[str]:
+    if library == "websocket":
+        return [sys.executable, str(HERE / library / "drill.py")]
+    if library == "pick_first":
+        java, *words = drill_command("java", build)
+        return [java, f"-Dpolicy={library}", *words]
     folder = install(library, build)
     match library:
         case "go":

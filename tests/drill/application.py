@@ -8,6 +8,7 @@ PREFIX, watches PREFIX, and holds a lease unless TTL is 0. It judges nothing, an
     created REVISION        the header of a watch's first response, if the library may resume from it
     event REVISION
     renewed LEASE
+    logged_out              a program that logs in once has lost its token
     failed ACTIVITY TEXT    ACTIVITY is put, watch or lease
 """
 
@@ -47,7 +48,7 @@ class Application:
     def __init__(self, site: Deployment, library: str, route: str) -> None:
         self.site, self.library, self.route = site, library, route
         # The proxy renews leases without a token. With users, etcd refuses that too.
-        self.holds_lease = route != "grpc-proxy"
+        self.holds_lease = route != "grpc-proxy" and library != "websocket"
         self.reports: list[Report] = []
 
     def spawn(self, *command: str, stdout: int | None = None) -> Any:

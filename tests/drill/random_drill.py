@@ -4,6 +4,7 @@ schedule fails on MetaStore."""
 import argparse
 import concurrent.futures
 import contextlib
+import math
 import os
 import random
 import shutil
@@ -41,6 +42,7 @@ class Run:
         self.began = time.monotonic()
         self.applications = [Application(site, library, route) for library, route in schedule.routes.items()]
         self.outages: dict[str, list[tuple[float, float]]] = defaultdict(list)
+        self.restarted_at = math.inf
         self.is_aborted = threading.Event()
 
     def now(self) -> float:
@@ -71,6 +73,8 @@ class Run:
             if self.is_aborted.wait(step.pause):
                 return
             began = self.now()
+            if step.fault.starts_member:
+                self.restarted_at = min(self.restarted_at, began)
             step.fault.run(self.site, step)
             hit = step.picked if step.libraries == LIBRARIES else step.libraries
             whose = ": " + ", ".join(hit) if hit else ""
@@ -101,6 +105,8 @@ class Run:
             counts, found = judge.judge(reports[library], history)
             figures[library] += counts
             failures += [f"{library}: {one}" for one in found]
+            failures += [f"{library}: was logged out at {one.at:.0f} s, before any restart"
+                         for one in judge.of_kind(reports[library], "logged_out")[:1] if one.at < self.restarted_at]
             late += [f"{library}: {one}" for one in judge.needless_expiries(reports[library], history)]
         failures += self.site.tools.failures(stored)
         print("  " + ", ".join(f"{count} {what}" for what, count in sorted(self.site.tools.counts.items())), flush=True)
@@ -126,10 +132,10 @@ def parse_arguments() -> argparse.Namespace:
 
 
 def print_table(figures: dict[str, Figures]) -> None:
-    layout = "| {:<7} |" + " {:>15} |" * len(judge.COLUMNS)
+    layout = "| {:<10} |" + " {:>15} |" * len(judge.COLUMNS)
     print(f"\nOn {' / '.join(figures)}:\n")
     print(layout.format("library", *judge.COLUMNS))
-    print(layout.format("-" * 7, *["-" * 15] * len(judge.COLUMNS)))
+    print(layout.format("-" * 10, *["-" * 15] * len(judge.COLUMNS)))
     for library in LIBRARIES:
         print(layout.format(library, *(" / ".join(f"{one[library][column]:,}" for one in figures.values())
                                        for column in judge.COLUMNS)))
@@ -149,6 +155,8 @@ def run_schedule(settings: argparse.Namespace, schedule: Schedule, server: str, 
         # A simple token can end with a restart. The proxy then loses its watches, and does not tell its clients.
         if "grpc-proxy" in schedule.routes.values():
             site.use_jwt()
+        if schedule.has_short_log:
+            site.flags += ["--snapshot-count=20", "--snapshot-catchup-entries=10"]
         try:
             with site:
                 run = Run(site, schedule)

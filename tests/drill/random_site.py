@@ -24,7 +24,7 @@ class RandomSite(Deployment):
         self.simulator = simulator
         self.checkers: dict[Server, Checker] = {}
         self.loaded: list[int] = []  # The revisions of `load`.
-        self.flags = ["--bcrypt-cost=4", *([] if setup.is_etcd else ["--io-threads=2"])]
+        self.flags = ["--bcrypt-cost=4", "--auth-token-ttl=3600", *([] if setup.is_etcd else ["--io-threads=2"])]
         self.older = self.members[-1] if setup.release else None
         if self.older:
             self.older.binary = setup.release

@@ -16,9 +16,10 @@ from tests.drill.deployment import Deployment
 from tests.drill.random_site import RandomSite
 from tests.integration.servers import Server
 
-LIBRARIES = list(DOWNLOADS)
-# Patroni does not speak gRPC, and the proxy drops the header that has the Rust client's token.
-WITHOUT_GRPC_PROXY = ("patroni", "rust")
+# The last two are jetcd with its former default policy, and a client that logs in once.
+LIBRARIES = [*DOWNLOADS, "pick_first", "websocket"]
+# Two clients do not speak gRPC, and the proxy drops the header that has the Rust client's token.
+OWN_ROUTES = {"patroni": ROUTES[:-1], "websocket": ROUTES[:-1], "rust": ROUTES[:-1], "pick_first": ROUTES[:1]}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -28,6 +29,7 @@ class Fault:
     seconds: tuple[int, int]  # The range of its duration. For a procedure or a load, it is an estimate.
     weight: int = 1
     is_outage: bool = True  # It may cost a lease.
+    starts_member: bool = False  # That member may lack the earlier tokens.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -76,7 +78,8 @@ def replace_machine(site: Deployment) -> None:
 
 
 def procedure(name: str, run: Callable[[Deployment], object], seconds: int) -> Fault:
-    return Fault(name, lambda site, _: run(site), (seconds, seconds))
+    """All that take more than a second start a member."""
+    return Fault(name, lambda site, _: run(site), (seconds, seconds), starts_member=seconds > 1)
 
 
 def between_members(name: str, begin: Callable[..., None], members: int = 1) -> Fault:
@@ -109,7 +112,7 @@ def compact(site: RandomSite, step: Step) -> None:
 
 
 MEMBERS = [
-    Fault("kill", kill, (0, 10), 4),
+    Fault("kill", kill, (0, 10), 4, starts_member=True),
     Fault("pause", pause, (1, 12), 3),
     Fault("leader's disk hangs", hang_leader, (3, 30), 2),
     Fault("follower's disk hangs", hang_follower, (10, 45), 4, is_outage=False),
@@ -148,7 +151,8 @@ class Schedule:
         self.seed = seed
         self.members = draw.choice((3, 3, 5))
         self.is_mixed = draw.random() < 0.25
-        self.routes = {one: draw.choice(ROUTES[:-1] if one in WITHOUT_GRPC_PROXY else ROUTES) for one in LIBRARIES}
+        self.has_short_log = draw.random() < 0.5
+        self.routes = {one: draw.choice(OWN_ROUTES.get(one, ROUTES)) for one in LIBRARIES}
         self.tracks: list[list[Step]] = []
         for faults, _, longest_pause in [track for track in TRACKS if draw.random() < track[1]]:
             steps: list[Step] = []

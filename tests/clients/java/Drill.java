@@ -18,6 +18,7 @@ public class Drill {
   }
 
   static final String PREFIX = "/app/random/";
+  static final String POLICY = System.getProperty("policy", "round_robin");
   static Client client;
   static int puts;
 
@@ -30,7 +31,7 @@ public class Drill {
   }
 
   static void put() throws Exception {
-    String key = PREFIX + "java/" + puts++;
+    String key = PREFIX + "java/" + POLICY + "/" + puts++;
     var response = client.getKVClient().put(bytes(key), bytes("v")).get(5, SECONDS);
     report("put " + key + " " + response.getHeader().getRevision());
   }
@@ -79,6 +80,7 @@ public class Drill {
 
   public static void main(String[] args) throws Exception {
     client = Client.builder().endpoints(Arrays.copyOfRange(args, 1, args.length)).authority("server")
+        .loadBalancerPolicy(POLICY)
         .sslContext(tls -> tls.trustManager(new File("both.pem"))
             .keyManager(new File("library.pem"), new File("library.key")))
         .maxInboundMessageSize(Integer.MAX_VALUE).user(bytes("app")).password(bytes("first")).build();
