@@ -527,6 +527,19 @@ TEST_CASE("a crowd of large requests gets a status before its first parts overfl
   CHECK(member.inbox.requests.size() == served + 1);
 }
 
+TEST_CASE("large requests that begin at once hold their first window only once, so that all can wait") {
+  TestMember member({.limits = {.clients_bytes_max = 8 << 20}});
+  std::vector<std::unique_ptr<TestClient>> clients;
+  for (int i = 0; i < 30; ++i) {
+    clients.push_back(std::make_unique<TestClient>(member));
+    clients.back()->http2.call(put, filler(1'400'000), std::nullopt);
+    // The first one is in the log. The windows of the others are read in turns, and in small shares.
+    i == 0 ? clients.back()->exchange() : clients.back()->socket.user->on_bytes(clients.back()->output());
+  }
+  member.settle();
+  CHECK(std::ranges::count(member.log.lines, limit_message, &LogLine::message) == 0);
+}
+
 TEST_CASE("the replica is told when a list is canceled") {
   SmallMember member;
   TestClient& client = member.client();

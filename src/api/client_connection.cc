@@ -33,9 +33,19 @@ constexpr std::uint64_t first_request_cost = 1'024;
 
 }  // namespace
 
+void UnreadBytes::append(BytesView bytes) {
+  bytes_.append(bytes);
+  appended_bytes_ += bytes.size();
+}
+
 void UnreadBytes::clear() {
   bytes_.clear();
-  at_ = 0;
+  at_ = appended_bytes_ = 0;
+}
+
+void UnreadBytes::shrink() {
+  bytes_.erase(0, std::exchange(at_, 0));
+  bytes_.shrink_to_fit();
 }
 
 void UnreadBytes::remove(std::size_t size) {
@@ -287,7 +297,9 @@ void ClientConnection::begin_closing() {
 }
 
 void ClientConnection::update_account(Instant now) {
-  if (!account_.budget().allows_spare_buffers()) unread_.free_if_empty();
+  // A request that waits for room would otherwise hold its first window twice, and take the place of another one.
+  if (account_.waits_for(Pool::requests) || (unread_.empty() && !account_.budget().allows_spare_buffers()))
+    unread_.shrink();
   visit(
       [&](const auto& protocol) {
         account_.replace(Pool::requests, received_bytes_, unread_.held_bytes() + protocol.held_bytes());

@@ -34,16 +34,15 @@ inline constexpr std::uint64_t turn_read_bytes = 65'536;
 /// Bytes that have arrived and wait for their share of a turn.
 class UnreadBytes {
  public:
-  void append(BytesView bytes) { bytes_.append(bytes); }
+  void append(BytesView bytes);
   void clear();
   bool empty() const { return bytes_.empty(); }
   std::size_t size() const { return bytes_.size() - at_; }
   /// All that came since it was last empty.
-  std::size_t appended_bytes() const { return bytes_.size(); }
+  std::size_t appended_bytes() const { return appended_bytes_; }
   std::size_t held_bytes() const { return bytes_.capacity() - std::string().capacity(); }
-  void free_if_empty() {
-    if (empty()) bytes_.shrink_to_fit();
-  }
+  /// Frees all memory but that of the unread bytes, which it copies.
+  void shrink();
   /// The first bytes, `size` at most. They are valid until the next call of another function.
   BytesView front(std::uint64_t size) const { return BytesView(bytes_).substr(at_, size); }
   void remove(std::size_t size);
@@ -51,6 +50,7 @@ class UnreadBytes {
  private:
   std::string bytes_;
   std::size_t at_ = 0;
+  std::size_t appended_bytes_ = 0;
 };
 
 /// Its fields are the state of the socket, of the protocol and of three timeouts, which end in the same drop().
