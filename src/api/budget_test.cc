@@ -387,6 +387,19 @@ TEST_CASE("stalled streams go if they keep their connection full, although the p
   CHECK(!member.gateway.budget().has_waiting(Pool::answers));
 }
 
+TEST_CASE("once a blocked connection has its room, other stalled clients stay while the pool is not short") {
+  SmallMember member;
+  FakeSocket& blocked = member.connect();
+  member.exchange(blocked, FrameWriter::preface() + FrameWriter::settings({{4, 0}}) + FrameWriter().call(1, put, "a"));
+  member.answer_all(budget_bytes * 2 / 5);
+  member.add_reader(0, budget_bytes / 10);
+  for (int i = 0; i < 1'000 && member.causes().empty(); ++i) member.loop.advance(Duration::milliseconds(10));
+  REQUIRE(member.causes().size() == 1);
+  for (int i = 0; i < 5; ++i) member.add_reader(0, budget_bytes / 10);
+  REQUIRE(member.held(Pool::answers) > budget_bytes / 2);
+  CHECK(member.causes().size() == 1);
+}
+
 TEST_CASE("while the engine is behind, large requests wait and small ones do not") {
   SmallMember member;
   TestClient& client = member.client();

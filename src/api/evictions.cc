@@ -118,9 +118,10 @@ std::optional<Eviction> Evictions::next(Instant now) {
     std::vector<Holder>& ranking = has_blockers ? blockers_[pool] : rankings_[pool];
     const bool is_due = has_blockers || (!ranking.empty() && must_go(ranking.back(), pool));
     if (is_due || budget_.is_needed(pool)) log_holders(pool, now);
-    if (!is_due) continue;
-    const Holder holder = take_last(ranking);
-    return eviction_of(holder, pool, overflows_[pool] ? &Limits::memory_bytes_max : budget_.limit(pool));
+    if (is_due)
+      return eviction_of(take_last(ranking), pool, overflows_[pool] ? &Limits::memory_bytes_max : budget_.limit(pool));
+    // The blocked connections have their room now, and may fill it without further evictions.
+    was_blocked_[pool] = false;
   }
   return std::nullopt;
 }

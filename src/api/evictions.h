@@ -67,9 +67,8 @@ class Evictions {
   const ClientConnections& connections_;
   PerPool<std::vector<Holder>> rankings_;  ///< The last holder goes first.
   PerPool<std::vector<Holder>> blockers_;  ///< They go before all others.
-  // When the pool was ranked.
-  PerPool<bool> overflows_;
-  PerPool<bool> was_blocked_;
+  PerPool<bool> overflows_;                ///< When the pool was ranked.
+  PerPool<bool> was_blocked_;              ///< It had blockers then, and the evictions for them are not over.
   PerPool<Instant> logs_at_;
   std::vector<Holder> excess_;
   Instant sheds_at_;                      ///< By then the ledger shows the last shedding.
