@@ -73,8 +73,9 @@ void PeerChannel::update(const Peer& peer) {
 const PeerIdentity* PeerChannel::answering() const { return is_connected() ? &current_->answering() : nullptr; }
 
 void PeerChannel::queue(Envelope message) {
-  if (holds_alternative<RejoinReply>(message.message)) {
+  if (const auto* reply = get_if<RejoinReply>(&message.message)) {
     if (call_ == nullptr || call_->state() != OutgoingConnection::State::judging) return;
+    if (call_->answering().data_id != reply->data_id) return;
     Rope frame;
     append_message(frame, message);
     return call_->part(std::move(frame).join());

@@ -109,7 +109,9 @@ enum class RejoinVerdict : std::uint8_t {
 /// Answers a RejoinAsked. The peer link sends it only to such a process.
 struct RejoinReply {
   RejoinVerdict verdict = RejoinVerdict::no_leader;
+  DataId data_id = {};  ///< Of the process that has asked.
   bool operator==(const RejoinReply&) const = default;
+  // data_id is not sent. It tells the peer link whether that process still answers at the member's URL.
   METASTORE_FIELDS(verdict);
 };
 

@@ -21,7 +21,7 @@ void Replacements::on_asked(Instant now, const RejoinAsked& asked) {
   if (asked.member == state_.config.member) return ask_leader(now);
   const Member* const member = state_.members.find(asked.member);
   const RejoinVerdict verdict = member == nullptr ? RejoinVerdict::no_leader : judge(now, asked, *member);
-  state_.send(asked.member, RejoinReply{verdict});
+  state_.send(asked.member, RejoinReply{verdict, asked.data_id});
   if (verdict != RejoinVerdict::proposed) return;
   if (member->data_id.is_known()) return replace(now, *member, asked.data_id);
   // The member has never run. From this entry on, a process with another data id does not pass for it.
