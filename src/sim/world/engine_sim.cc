@@ -140,9 +140,7 @@ class EngineSim final : public port::Engine {
   }
 
   StorageResult<std::optional<std::string>> defragment_some(std::uint64_t bytes, std::uint64_t) override {
-    // It takes some calls, as with a real file.
-    constexpr std::uint64_t calls_max = 4;
-    if (++defragment_calls_ < std::min(live_bytes_ / bytes, calls_max)) return std::optional<std::string>();
+    if (++defragment_calls_ < std::min(live_bytes_ / bytes, defragment_slices_max)) return std::optional<std::string>();
     defragment_calls_ = 0;
     if (const StorageStatus status = write_anew(); !status) return status.error();
     return std::optional(std::string());

@@ -15,6 +15,9 @@
 
 namespace metastore::sim {
 
+/// A defragmentation takes several slices, as with a real file.
+inline constexpr std::uint64_t defragment_slices_max = 4;
+
 struct EngineCounts {
   std::uint64_t checkpoints = 0;  ///< Written durably.
   std::uint64_t reopened = 0;     ///< How often open() found a checkpoint.

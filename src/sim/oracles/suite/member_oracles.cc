@@ -8,6 +8,7 @@
 #include "core/replica/stored/root_set_up.h"
 #include "sim/oracles/kv/plain_hash.h"
 #include "sim/transport/wire.h"
+#include "sim/world/engine_sim.h"
 #include "storage/upkeep.h"
 #include "storage/wal_segment.h"
 
@@ -34,8 +35,9 @@ Survey survey_of(const mvcc::Store& store, Revision revision, Instant now) {
   return survey;
 }
 
-/// A Defragment responds once the engine has erased the freed records. In the worst case, that is all of its records.
-Duration time_to_erase(const Subject& subject) {
+/// A Defragment has no timeout. It responds once the engine has erased the freed records, in the worst case all of
+/// them, and has copied the rest. The engine works in slices, and a checkpoint may go before each.
+Duration time_to_defragment(const Subject& subject) {
   struct Sum final : port::RowVisitor {
     port::StorageStatus row(BytesView key, BytesView value) override {
       bytes += key.size() + value.size();
@@ -47,8 +49,8 @@ Duration time_to_erase(const Subject& subject) {
   if (checkpointer == nullptr || !checkpointer->jobs().engine->read(Table::records, sum)) return {};
   const Limits& limits = subject.replica().config().limits;
   const Duration rest = Duration::microseconds(static_cast<std::int64_t>(limits.upkeep_rest_us));
-  const std::uint64_t slices = sum.bytes / storage::erased_bytes_a_slice(limits);
-  return (subject.plan.disk.work_max + rest) * static_cast<std::int64_t>(slices);
+  const std::uint64_t slices = sum.bytes / storage::erased_bytes_a_slice(limits) + defragment_slices_max;
+  return (subject.plan.disk.work_max * 2 + rest) * static_cast<std::int64_t>(slices);
 }
 
 /// A physical compaction responds once it has freed the history, in steps with the configured pause between them.
@@ -126,7 +128,7 @@ void MemberOracles::on_input(const Input& input, BytesView encoded) {
     Instant deadline = request->deadline;
     if (deadline == Instant::never()) {
       const bool defragments = request->method == kv::Method::defragment;
-      deadline = input.now + (defragments ? time_to_erase(subject_) : time_to_free(subject_, *request));
+      deadline = input.now + (defragments ? time_to_defragment(subject_) : time_to_free(subject_, *request));
     }
     oracles_.take(oracles_.replies_of(subject_.id).on_request(input.now, request->id, deadline));
     recipe_steps_.on_request(*request, subject_.world.now());
