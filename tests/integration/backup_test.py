@@ -282,7 +282,8 @@ class Backups(unittest.TestCase):
 
     def test_a_member_refuses_an_interrupted_restore(self):
         ours = self.server(METASTORE)
-        self.refused("member/db", METASTORE, "snapshot", "restore", self.small_snapshot(), *identity(ours),
+        self.refused(f"empty {ours.data_directory}, and run this command again",
+                     METASTORE, "snapshot", "restore", self.small_snapshot(), *identity(ours),
                      preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (16384, 16384)))
         self.refused("restore or migration was interrupted", *ours.command())
 

@@ -119,6 +119,13 @@ Printed write_member(const backup::Database& database, const server::Configurati
   storage::EnginesLmdb engines(*files.value(), configuration.data_dir,
                                {.file_bytes_max = configuration.member.config.limits.engine_file_bytes_max});
   const StorageStatus status = backup::restore(database.state, restored, *files.value(), engines, &progress);
+  // The usual advice is for a member that has its data.
+  if (!status && status.error().kind == StorageError::Kind::other && files.value()->exists(storage::identity_path)) {
+    const std::string written =
+        configuration.data_dir + (configuration.wal_dir.empty() ? "" : " and " + configuration.wal_dir);
+    return StorageError{status.error().cause, "its disk may be full. Make room or fix the cause, empty " + written +
+                                                  ", and run this command again"};
+  }
   if (!status) return status.error();
   if (const auto guarded = backup::place_guard(*files.value()); !guarded) return guarded.error();
   Printout summary = summary_of(database);
