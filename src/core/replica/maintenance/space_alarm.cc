@@ -117,9 +117,8 @@ void SpaceAlarm::clear_if_healed(Instant now, Effects& effects) {
   const auto alarm = std::find_if(raised.begin(), raised.end(), [this](const kv::Alarm& one) {
     return one.type == kv::AlarmType::nospace && may_clear(one.member);
   });
-  if (alarm == raised.end() || state_.applied_index < state_.raft.compacted_index()) return;
   // After an election, this member may not have applied the entries that have filled the store again.
-  if (state_.raft.mark_at(state_.applied_index).term != state_.raft.term()) return;
+  if (alarm == raised.end() || !state_.has_applied_current_term()) return;
   if (clearing_.has_value() && calls_.waiting.contains(*clearing_)) return;
   effects.log_lines.push_back({LogLevel::info,
                                "enough of the quota is free; disarming alarm",

@@ -104,9 +104,8 @@ bool Replacements::has_acknowledged(MemberId member) const {
 }
 
 bool Replacements::is_table_current() const {
-  const raft::Raft& raft = state_.raft;
-  return changes_.can_judge() && state_.applied_index >= std::min(noted_at_, raft.last_index()) &&
-         raft.mark_at(state_.applied_index).term == raft.term();
+  return changes_.can_judge() && state_.applied_index >= std::min(noted_at_, state_.raft.last_index()) &&
+         state_.has_applied_current_term();
 }
 
 bool Replacements::is_second_voter(MemberId member) const {

@@ -12,9 +12,7 @@ void UpdateReplies::run(Instant now, Effects& effects) {
       calls_.answer(reply.key, std::move(reply.message), effects);
     reply.proposed.reset();
     // A new leader may not know the commit before it has committed an entry of its own.
-    if (!calls_.waiting.contains(reply.key) || !state_.has_leader() || state_.applied_index < raft.compacted_index() ||
-        raft.mark_at(state_.applied_index).term != raft.term())
-      continue;
+    if (!calls_.waiting.contains(reply.key) || !state_.has_leader() || !state_.has_applied_current_term()) continue;
     reply.term = raft.term();
     reply.last_index = raft.last_index();
     reply.proposed =

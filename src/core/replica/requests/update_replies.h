@@ -28,9 +28,9 @@ class UpdateReplies {
   struct Reply {
     Waiting::Key key;
     Bytes message;
-    std::optional<Waiting::Key> proposed = {};
-    Term term = {};  ///< At that time.
-    LogIndex last_index = {};
+    std::optional<Waiting::Key> proposed = {};  ///< The entry that changes nothing, while it is under way.
+    Term term = {};                             ///< This member's term, when it proposed that entry.
+    LogIndex last_index = {};                   ///< The end of its log at that time.
     METASTORE_FIELDS(key, message, proposed, term, last_index);
   };
 

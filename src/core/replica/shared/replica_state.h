@@ -35,6 +35,10 @@ struct ReplicaState {
   bool has_leader() const { return raft.leader() != MemberId(); }
   bool is_leader() const { return raft.role() == raft::Role::leader; }
   bool is_learner() const;
+  /// Whether an entry of the current term is applied, and with it all that earlier leaders have committed.
+  bool has_applied_current_term() const {
+    return applied_index >= raft.compacted_index() && raft.mark_at(applied_index).term == raft.term();
+  }
   /// Whether the member table holds this member's current name, client URLs, data id and version.
   bool is_published() const;
   /// What this member publishes as its version (stored/root_set_up.h).
