@@ -105,7 +105,7 @@ std::uint64_t JsonWriter::skip() {
   std::uint64_t bytes = 0;
   for (std::string text; has_input_; text.clear()) {
     write(text, 1);
-    bytes += text.size() + (value_.empty() ? 0 : (value_.size() + 2) / 3 * 4 + 1);
+    bytes += text.size() + (value_.empty() ? 0 : base64_size(value_.size()) + 1);
     value_ = {};
   }
   return bytes;

@@ -3,6 +3,7 @@
 #ifndef METASTORE_CORE_BASE_BASE64_H_
 #define METASTORE_CORE_BASE_BASE64_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +14,8 @@ namespace metastore {
 
 /// With the standard alphabet and padding.
 std::string encode_base64(BytesView bytes);
+/// The length of that text, for so many bytes.
+constexpr std::uint64_t base64_size(std::uint64_t bytes) { return (bytes + 2) / 3 * 4; }
 /// With the alphabet for URLs, and without padding.
 std::string encode_base64_url(BytesView bytes);
 /// Takes both alphabets, with or without padding. None if `text` is anything else.

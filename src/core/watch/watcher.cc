@@ -1,5 +1,6 @@
 #include "core/watch/watcher.h"
 
+#include "core/base/base64.h"
 #include "core/base/encoder.h"
 #include "core/kv/message.h"
 #include "core/proto/field_numbers.h"
@@ -20,7 +21,6 @@ void write_event(auto& out, mvcc::Record record, mvcc::Record previous, const au
 std::uint64_t member_size(std::string_view name, std::uint64_t text_bytes) {
   return text_bytes == 0 ? 0 : name.size() + text_bytes + 6;
 }
-std::uint64_t base64_size(std::uint64_t bytes) { return (bytes + 2) / 3 * 4; }
 std::uint64_t digits_of(std::int64_t number) {
   std::uint64_t digits = number < 0 ? 1 : 0;
   for (; number != 0; number /= 10) ++digits;
