@@ -161,7 +161,7 @@ bool PeerInquiry::objects(const std::optional<Roster>& roster) const {
   return subject_.doubt > Duration() && is_helpful(roster) && wanted_in(*roster)->data_id.is_known();
 }
 
-bool PeerInquiry::suffices_page() const {
+bool PeerInquiry::is_page_enough() const {
   // Only the first useful page is kept, so it may be older than the other answers.
   return is_helpful(page_) && objections_.empty() && !(roster_ && objects(page_));
 }
@@ -188,7 +188,7 @@ void PeerInquiry::on_members_page(Roster roster) {
 
 void PeerInquiry::on_failed() {
   if (--open_ > 0 || has_ended_) return;
-  if (!subject_.asks_again || suffices_page()) return end();
+  if (!subject_.asks_again || is_page_enough()) return end();
   loop_.run_at(*this, std::min(ends_at(), loop_.now() + pause));
 }
 
@@ -199,7 +199,7 @@ void PeerInquiry::end() {
 }
 
 void PeerInquiry::run() {
-  if (loop_.now() >= ends_at() || suffices_page()) return end();
+  if (loop_.now() >= ends_at() || is_page_enough()) return end();
   ask();
 }
 

@@ -30,8 +30,8 @@ class PeerInquiry final : private port::Task {
     /// Also asks for etcd's page /members. Its answer counts only once the other questions of a round have failed.
     bool asks_etcd = false;
     bool is_one_process = false;  ///< All URLs lead to one process, so it also ends if that process is no member yet.
-    /// A peer that lists the wanted member as started may not have dropped its removed predecessor yet. It is asked
-    /// again for this time. No other answer counts unless it has changed its own.
+    /// How long to ask again if a peer objects. It may only be slow to drop the wanted member's removed predecessor.
+    /// Its objection stands until that same peer answers otherwise.
     Duration doubt = {};
   };
 
@@ -62,11 +62,12 @@ class PeerInquiry final : private port::Task {
   void on_members_page(Roster roster);
   void on_failed();
   bool is_helpful(const std::optional<Roster>& roster) const;
-  /// Whether it is in doubt.
+  /// Whether the answer lists the wanted member as started already.
   bool objects(const std::optional<Roster>& roster) const;
   /// Null if it is not listed.
   const Peer* wanted_in(const Roster& roster) const;
-  bool suffices_page() const;
+  /// Whether the answer from /members ends the inquiry.
+  bool is_page_enough() const;
   Instant ends_at() const { return objections_.empty() ? ends_at_ : std::min(ends_at_, objected_at_ + subject_.doubt); }
   void end();
   void run() override;
@@ -81,7 +82,7 @@ class PeerInquiry final : private port::Task {
   bool has_ended_ = false;
   std::optional<Roster> roster_;
   std::optional<Roster> page_;                            ///< From /members.
-  std::map<MemberId, std::optional<Roster>> objections_;  ///< The answers that are in doubt, by their senders.
+  std::map<MemberId, std::optional<Roster>> objections_;  ///< The answers that object, by their senders.
   Instant objected_at_;
   std::optional<PeerIdentity> waiting_;
   std::string failure_;

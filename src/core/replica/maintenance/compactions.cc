@@ -98,9 +98,10 @@ void Compactions::propose_if_due(Instant now, Effects& effects) {
 Instant Compactions::wake_at(Instant now) const {
   const mvcc::Store& store = state_.store();
   if (!store.is_compacted() && has_greedy_watchers()) return now;
-  // Without anything to free, a compaction that has waited for the watchers still has to end.
-  const bool can_free = store.is_compacted() || store.is_freed_to(freeable()) ? is_under_way_ : backups_.may_free();
-  return can_free ? std::max(now, std::min(continues_at_, automatic_.wake_at())) : automatic_.wake_at();
+  const bool has_records_to_free = !store.is_compacted() && !store.is_freed_to(freeable());
+  // Without them, a compaction that has waited for the watchers still has to end.
+  const bool has_work = has_records_to_free ? backups_.may_free() : is_under_way_;
+  return has_work ? std::max(now, std::min(continues_at_, automatic_.wake_at())) : automatic_.wake_at();
 }
 
 }  // namespace metastore
