@@ -54,8 +54,8 @@ class QuotaUsage {
   /// With a `count` of -1, it returns that room.
   void reserve(const Reservation& reservation, std::int64_t count);
 
-  /// A quota that these keys together would exceed. With `needed`, reservations count too, and it gets those for the
-  /// keys.   Requires: they are sorted.
+  /// A quota that these keys together would exceed. If `needed` is given, reserved room counts as used, and `needed`
+  /// receives the reservations that the keys require.   Requires: the keys are sorted.
   std::optional<QuotaUse> exceeded(std::span<const NewKey> keys, Reservations* needed = nullptr) const;
   /// Up to `limit` prefixes of one of the rules, the fullest first.   Bounds: O(children * log limit).
   std::vector<QuotaUse> fullest(const QuotaRule& rule, std::size_t limit) const;
