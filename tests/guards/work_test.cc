@@ -202,6 +202,28 @@ void check_growth(int few, const std::vector<Phase>& phases, double growth_max =
   }
 }
 
+/// The same work must cost about the same beside ten times as many items that it does not touch. The work gets their
+/// number.
+void check_flat(int few, const Phase& pile_up, const std::vector<Phase>& works) {
+  Scene small;
+  Scene large;
+  pile_up(small, few);
+  pile_up(large, 10 * few);
+  for (const Phase& work : works) {
+    const double beside_few = instructions_of([&] { work(small, few); });
+    const double growth = instructions_of([&] { work(large, 10 * few); }) / beside_few;
+    MESSAGE(beside_few, " instructions; beside ten times as many items, ", growth, " times as much");
+    CHECK(growth <= 1.2);
+  }
+}
+
+/// One call at a time, so that a cost of each turn counts in full.
+Phase lone_calls(const std::string& method, const std::string& message) {
+  return [=](Scene& scene, int) {
+    for (int i = 0; i < 20; ++i) scene.call(method, message);
+  };
+}
+
 Phase calls(const std::string& method, const Message& message) {
   return [=](Scene& scene, int count) { scene.call(method, count, message); };
 }
@@ -267,6 +289,41 @@ TEST_CASE("growth: leases") {
     REQUIRE(scene.metrics().leases.revoked == count);
   };
   check_growth(100, {calls("Lease/LeaseGrant", lease_of), revoke, expire});
+}
+
+TEST_CASE("a long history costs little for a read of the past, a new watcher or a write") {
+  const auto watch_from = [](int before_end) {
+    return [=](Scene& scene, int count) {
+      const std::uint64_t sent = scene.metrics().events_sent;
+      for (int i = 0; i < 20; ++i) {
+        Scene::watch(scene.client, 1, named(0) + number_field(3, count + 2 - before_end));
+        scene.cluster.settle();
+      }
+      REQUIRE(scene.metrics().events_sent == sent + 20 * before_end);
+    };
+  };
+  check_flat(
+      400, calls("KV/Put", [](int) { return put_of(0, 8); }),
+      {lone_calls("KV/Range", named(0) + number_field(4, 2)), watch_from(3), lone_calls("KV/Put", put_of(0, 8))});
+}
+
+TEST_CASE("idle watchers, leases and connections cost another call little") {
+  const std::vector<Phase> works = {lone_calls("KV/Put", put_of(-1, 8)), lone_calls("KV/Range", named(-1))};
+  const auto watch = [](Scene& scene, int count) {
+    const std::size_t stream = Scene::open_watch(scene.client);
+    scene.in_bursts(count, [&](int key) {
+      const std::string end = key % 2 == 0 ? "" : bytes_field(2, name_of(key + 5));
+      scene.client.http2.send(stream, bytes_field(1, named(key) + end));
+    });
+    REQUIRE(scene.metrics().watchers == count);
+  };
+  const auto connect = [](Scene& scene, int count) {
+    scene.in_bursts(count, [&](int key) { Scene::watch(scene.cluster.connect(), 1, named(key)); });
+    REQUIRE(scene.metrics().watch_streams == count);
+  };
+  check_flat(200, watch, works);
+  check_flat(200, calls("Lease/LeaseGrant", lease_of), works);
+  check_flat(100, connect, works);
 }
 
 TEST_CASE("growth: keys of a lease") {
