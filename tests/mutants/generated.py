@@ -41,11 +41,15 @@ class Mutant:
                                               "negate": f"{switch(name)} == !({right})",
                                               "bound": f"{switch(name)} ? ({self.wrong}) : ({right})"}[self.kind]
 
+    @property
+    def lines(self) -> range:
+        text = product_sources()[self.path]
+        return range(text.count("\n", 0, self.start) + 1, text.count("\n", 0, self.stop) + 2)
+
     def __str__(self) -> str:
         text = product_sources()[self.path]
-        line = text.count("\n", 0, self.start) + 1
         shown = " ".join((self.wrong or text[self.start:self.stop]).split())
-        return f"{self.path.relative_to(ROOT)}:{line}: {self.kind}: {shown[:140]}"
+        return f"{self.path.relative_to(ROOT)}:{self.lines[0]}: {self.kind}: {shown[:140]}"
 
 
 def mutants_in(path: Path, text: str) -> Iterator[Mutant]:
@@ -72,10 +76,29 @@ def mutants_in(path: Path, text: str) -> Iterator[Mutant]:
                 yield Mutant(path, *found.span(1), "drop")
 
 
-def draw(count: int, number: int) -> list[Mutant]:
+def changed_lines(since: str) -> dict[Path, set[int]]:
+    """The lines of today's sources that differ from those of a commit. A renamed file keeps its old lines."""
+    done = subprocess.run(["git", "diff", "-U0", "-M", "--no-color", "--no-ext-diff", "--no-prefix", "--end-of-options",
+                           since, "--", "src"], cwd=ROOT, capture_output=True, text=True, errors="replace")
+    if done.returncode != 0:
+        sys.exit(f"--since needs a commit of this clone: {done.stderr.strip()}")
+    lines: dict[Path, set[int]] = collections.defaultdict(set)
+    path = ROOT
+    for name, first, count in re.findall(r"(?m)^(?:\+\+\+ (.*)|@@ \S+ \+(\d+)(?:,(\d+))? @@)", done.stdout):
+        if name:
+            path = ROOT / name
+        else:
+            lines[path].update(range(int(first), int(first) + int(count or 1)))
+    return lines
+
+
+def draw(count: int, number: int, since: str | None) -> list[Mutant]:
     used = sources_of(BUILD, SIMULATOR)
     candidates = [mutant for path, text in product_sources().items() if path in used and _MUTATED.search(str(path))
                   for mutant in mutants_in(path, text)]
+    if since is not None:
+        changed = changed_lines(since)
+        candidates = [one for one in candidates if not changed[one.path].isdisjoint(one.lines)]
     random.Random(number).shuffle(candidates)
     drawn: list[Mutant] = []
     for one in candidates:
@@ -118,11 +141,13 @@ def verdict(name: str, right: dict[int, Run]) -> tuple[str, str]:
     return "survived, same hash", f"{len(seeds)} seeds"
 
 
-def generate(count: int, number: int, only: list[str]) -> int:
-    mutants = {f"G{i}": mutant for i, mutant in enumerate(draw(count, number), 1)}
+def generate(count: int, number: int, since: str | None, only: list[str]) -> int:
+    mutants = {f"G{i}": mutant for i, mutant in enumerate(draw(count, number, since), 1)}
+    if not mutants:
+        sys.exit(f"no line that can be mutated has changed since {since}")
     if unknown := set(only) - set(mutants):
         sys.exit(f"there is no mutant {min(unknown)}")
-    print(f"./dev mutants --generate {count} --draw {number}", flush=True)
+    print(f"./dev mutants --generate {count} --draw {number}" + (f" --since {since}" if since else ""), flush=True)
     edits = collections.defaultdict(list)
     for name, mutant in mutants.items():
         edits[mutant.path].append(mutant.edit(product_sources()[mutant.path], name))

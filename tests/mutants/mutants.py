@@ -159,10 +159,13 @@ def main() -> int:
     parser.add_argument("--calm", action="store_true", help="also check that mutants with needs_faults need them")
     parser.add_argument("--generate", type=int, metavar="N", help="draw N mutants in place of the written ones")
     parser.add_argument("--draw", type=int, default=random.randrange(10**6), help="the number that decides which")
+    parser.add_argument("--since", metavar="COMMIT", help="draw them only in lines that have changed since COMMIT")
     parser.add_argument("--rotation", type=int, metavar="TURN", help="the sample of ./dev test --deep")
     options = parser.parse_args()
     if options.generate:
-        return generate(options.generate, options.draw, options.names)
+        return generate(options.generate, options.draw, options.since, options.names)
+    if options.since is not None:
+        parser.error("--since needs --generate")
     variants = all_variants()
     if options.names:
         named = {name: [one for one in variants if f"{one.name}-".startswith(f"{name}-")] for name in options.names}
