@@ -63,9 +63,9 @@ Decision forced_without_data() {
 }
 
 /// Whether the sender has bootstrapped alone, and lists no peer. It may be a second cluster, which knows no member of
-/// the real one and stops only when one of them calls.
-bool is_from_lone_member(const net::Roster& roster) {
-  return roster.peers.size() == 1 && cluster_id({roster.from.member}) == roster.from.cluster;
+/// the real one and stops only when one of them calls. A founder is also alone while it replaces its only learner.
+bool is_from_lone_member(const net::Roster& roster, const Answers& answers) {
+  return roster.peers.size() == 1 && is_from_founder(roster) && answers.founder_with_peers != roster.from.data_id;
 }
 
 /// The sum over the members of its cluster that answer: +1 if one lists this directory's member, otherwise -1.
@@ -76,7 +76,7 @@ int support_of(const Situation& situation) {
   };
   int support = 0;
   for (const net::Roster& roster : situation.answers.rosters) {
-    if (roster.from.cluster != owner.cluster || is_from_lone_member(roster)) continue;
+    if (roster.from.cluster != owner.cluster || is_from_lone_member(roster, situation.answers)) continue;
     support += std::ranges::any_of(roster.peers, is_owner) ? 1 : -1;
   }
   return support;
@@ -391,6 +391,8 @@ bool is_own(const Configuration& flags, const DirectoryState& directory, const n
   return !flags.starts_new_cluster || roster.from.cluster == new_cluster_of(flags).cluster ||
          has_token(roster, flags) || token == token_of(flags);
 }
+
+bool is_from_founder(const net::Roster& roster) { return cluster_id({roster.from.member}) == roster.from.cluster; }
 
 Decision decide(const Situation& situation) {
   const auto& [flags, directory, answers] = situation;

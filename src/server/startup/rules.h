@@ -26,6 +26,8 @@ struct Answers {
   std::map<std::string, net::PeerIdentity> waiting;
   /// The clusters that the process has recognized as its own. This does not expire.
   std::set<ClusterId> own_clusters;
+  /// The data id of a member that has bootstrapped alone, and has listed a peer since. This does not expire either.
+  std::optional<DataId> founder_with_peers;
   /// On the request with the present data id. None: no member has called for it.
   std::optional<RejoinVerdict> verdict;
   MemberId verdict_for;
@@ -79,6 +81,9 @@ std::optional<net::PeerInquiry::Subject> inquiry_of(const Configuration& flags, 
 bool answers_as_empty(const Situation& situation);
 /// Whether the roster is of the process's own cluster. `token`: that of the sender's flags.
 bool is_own(const Configuration& flags, const DirectoryState& directory, const net::Roster& roster, TokenHash token);
+
+/// Whether the sender has bootstrapped its cluster alone.
+bool is_from_founder(const net::Roster& roster);
 
 Decision decide(const Situation& situation);
 

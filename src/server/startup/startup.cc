@@ -141,6 +141,7 @@ void Startup::on_roster(const net::Roster& roster, TokenHash token) {
   if (heard_.size() >= rosters_max && !heard_.contains(sender)) return;
   heard_[sender] = {roster, ports_.loop.now()};
   if (is_own(flags_, directory_, roster, token)) answers_.own_clusters.insert(roster.from.cluster);
+  if (roster.peers.size() > 1 && is_from_founder(roster)) answers_.founder_with_peers = roster.from.data_id;
 }
 
 void Startup::expire_answers() {
