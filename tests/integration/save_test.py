@@ -143,7 +143,7 @@ class Save(unittest.TestCase):
             stream.seek(file.read_bytes().rindex(value.encode()[:40]) + 20)
             stream.write(b"!")
 
-    def test_a_damaged_member_fails_its_backup_and_serves_on(self):
+    def test_a_damaged_member_fails_its_backup_and_its_defragmentation_and_serves_on(self):
         for value in "small" * 10, "large" * 8 + "-" * 100_000:
             with self.subTest(value[:5]), Cluster(METASTORE) as cluster:
                 *damaged, sound = cluster.members
@@ -154,6 +154,7 @@ class Save(unittest.TestCase):
                 self.save(sound, after=damaged)
                 self.assertIn(value.encode(), (self.folder / "b.db").read_bytes())
                 for member in damaged:
+                    self.assertIn("is damaged", etcdctl(member.endpoint, "defrag", "--command-timeout=60s")[2])
                     http = HttpClient(self, member.endpoint)
                     self.assertEqual(http.call("kv/range", key=b64("k"))["kvs"][0]["value"], b64(value))
                     self.assertIn(b"\nmetastore_scrub_failed 1\n", http.request("GET", "/metrics")[1])

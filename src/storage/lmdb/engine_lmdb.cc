@@ -236,8 +236,7 @@ class EngineLmdb final : public port::Engine {
   }
 
   StorageResult<std::optional<std::string>> defragment_some(std::uint64_t bytes, std::uint64_t yielded_bytes) override {
-    if (const StorageStatus status = copy_ == nullptr ? begin_copy(yielded_bytes) : Done{}; !status)
-      return status.error();
+    if (copy_ == nullptr) begin_copy(yielded_bytes);
     // Checkpoints add records only behind all others. So the copy has all of them when it has reached the end. The
     // small tables are copied at that moment.
     for (const Table table : {Table::records, Table::state, Table::leases, Table::members, Table::alarms}) {
@@ -245,7 +244,8 @@ class EngineLmdb final : public port::Engine {
       std::string from_start;
       const bool is_sliced = table == Table::records;
       Slice slice(table, is_sliced ? copy_->next_key : from_start, is_sliced ? bytes : UINT64_MAX);
-      if (const StorageStatus status = read(table, slice); !status) return status.error();
+      keep_copy_if(read(table, slice), port::replace_member);
+      if (!copy_->status) break;
       const bool is_whole = slice.wants_more();
       write_to_copy(slice.rows);
       if (!is_whole && copy_->status) return std::optional<std::string>();
@@ -370,7 +370,7 @@ class EngineLmdb final : public port::Engine {
   }
 
   /// Errors: the current file cannot be read. Other failures end only the copy.
-  StorageStatus begin_copy(std::uint64_t yielded_bytes) {
+  void begin_copy(std::uint64_t yielded_bytes) {
     EngineOptions durable = options_;
     durable.syncs = true;
     copy_ = std::make_unique<Copy>(Copy{std::make_unique<EngineLmdb>(files_, data_directory_, file_before, durable)});
@@ -379,12 +379,11 @@ class EngineLmdb final : public port::Engine {
     // The exact size takes a pass over all records, and matters only on a tight disk.
     if (!check_room(copy_->bytes + disk_reserve_bytes)) {
       const StorageResult<std::uint64_t> unused = unused_bytes();
-      if (!unused) return unused.error();
+      if (!unused) return keep_copy_if(unused.error(), port::replace_member);
       copy_->bytes -= unused.value();
     }
     keep_copy_if_room(left_of(copy_->bytes, yielded_bytes));
     if (copy_->status) keep_copy_if(copy_->engine->create());
-    return Done{};
   }
 
   /// Whether `bytes` more can be written beside the copy, and leave the log its room.
@@ -434,7 +433,6 @@ class EngineLmdb final : public port::Engine {
     write_to_copy(changes);
   }
 
-  /// Returns why the copy has not replaced the file, if so.
   StorageResult<std::uint64_t> count_records() const {
     const StorageResult<Opened> opened = open();
     if (!opened) return opened.error();
@@ -453,6 +451,7 @@ class EngineLmdb final : public port::Engine {
                    "it has " + std::to_string(copied.value()) + " records of " + std::to_string(written.value()));
   }
 
+  /// Returns why the copy has not replaced the file, if so.
   StorageResult<std::string> end_copy() {
     if (copy_->status) keep_copy_if(copy_->engine->write({}));
     // The new file is checked as at boot before it replaces the old one.
