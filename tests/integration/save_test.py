@@ -28,11 +28,11 @@ BALANCER = """defaults
   timeout server 60s
 listen current
   bind {} proto h2
-  use_backend stale if {{ path_end /Snapshot }}
+  use_backend snapshots if {{ path_end /Snapshot }}
   server current {} proto h2
-backend stale
+backend snapshots
   retries 0
-  server stale {} proto h2
+  {}
 """
 
 
@@ -132,7 +132,9 @@ class Save(unittest.TestCase):
             (self.folder / "b.db.vanished").touch()
             self.assertIn("in an earlier run", self.save(others[0], "--keep=1", after=[lost, others[1]], status=3))
             lost.start()
-            saved = self.save(others[0], "--keep=1", after=[lost, others[1]])["file"]
+            wait_until(lambda: etcdctl(lost.endpoint, "get", "k")[0] == 0)
+            # One endpoint is enough, because the others advertise their URLs.
+            saved = self.save(others[0], "--keep=1")["file"]
             self.assertEqual(self.names(), {saved})
 
     def damage(self, member, value):
@@ -184,20 +186,33 @@ class Save(unittest.TestCase):
                 http.call("kv/compaction", revision=3, physical=True)
                 self.assertRegex(self.save(member, "--keep=1")["file"], r"-r3\.db$")
 
+    def balancer(self, stack, member, rule_for_snapshots):
+        proxy = types.SimpleNamespace(endpoint=f"{HOST}:{(port := free_ports(1)[0])}")
+        (settings := Path(member.directory, "haproxy.cfg")).write_text(
+            BALANCER.format(proxy.endpoint, member.endpoint, rule_for_snapshots))
+        stack.callback(stack.enter_context(subprocess.Popen(["haproxy", "-db", "-f", settings])).kill)
+        wait_until(lambda: stack.enter_context(socket.socket()).connect_ex((HOST, port)) == 0)
+        return proxy
+
     def test_a_file_that_is_older_than_the_read_is_not_saved(self):
         if not shutil.which("haproxy"):
             self.skipTest("it needs haproxy")
         with Server(METASTORE) as current, Server(METASTORE) as stale, contextlib.ExitStack() as stack:
             HttpClient(self, current.endpoint).put_all(["k"])
-            proxy = types.SimpleNamespace(endpoint=f"{HOST}:{(port := free_ports(1)[0])}")
-            (settings := Path(current.directory, "haproxy.cfg")).write_text(
-                BALANCER.format(proxy.endpoint, current.endpoint, stale.endpoint))
-            stack.callback(stack.enter_context(subprocess.Popen(["haproxy", "-db", "-f", settings])).kill)
-            wait_until(lambda: stack.enter_context(socket.socket()).connect_ex((HOST, port)) == 0)
+            proxy = self.balancer(stack, current, f"server stale {stale.endpoint} proto h2")
             self.assertIn("ends at revision 1, but the cluster had reached 2", self.save(proxy, "--keep=1", status=1))
             self.assertEqual(self.names(), set())
             stale.kill()
             self.assertIn("HTTP status 503", self.save(proxy, status=1))
+
+    def test_a_rate_limit_of_a_proxy_is_no_vanished_member(self):
+        if not shutil.which("haproxy"):
+            self.skipTest("it needs haproxy")
+        with Cluster(METASTORE) as cluster, contextlib.ExitStack() as stack:
+            limited, other, _ = cluster.members
+            proxy = self.balancer(stack, limited, "http-request deny deny_status 429")
+            saved = self.save(other, "--keep=1", after=[proxy])["file"]
+            self.assertEqual(self.names(), {saved})
 
     def test_under_the_alarm_corrupt_nothing_is_pruned(self):
         with Cluster(METASTORE) as cluster:

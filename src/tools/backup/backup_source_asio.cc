@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "api/http2/http2_client.h"
 #include "backup/snapshot_file.h"
 #include "core/proto/rpc.pb.h"
 #include "storage/progress_meter.h"
@@ -21,6 +22,22 @@ Result<etcdserverpb::ResponseHeader, server::CallFailure> read_linearizably(Clus
   etcdserverpb::RangeResponse response;
   if (const auto status = client.call("KV/Range", request, response); !status) return status.error();
   return response.header();
+}
+
+std::vector<Url> urls_to_probe(const std::vector<Url>& endpoints, const etcdserverpb::MemberListResponse& list,
+                               std::size_t voters) {
+  if (endpoints.size() >= voters) return endpoints;
+  // A balancer needs several connections to show each of its members.
+  std::vector<Url> urls;
+  for (std::size_t round = 0; round < 2 * voters; ++round) urls.insert(urls.end(), endpoints.begin(), endpoints.end());
+  // The endpoints may never lead to the other members. The password must not go there with less protection.
+  for (const etcdserverpb::Member& member : list.members()) {
+    for (const std::string& text : member.clienturls()) {
+      if (const auto url = parse_url(text); url && url.value().scheme == endpoints.front().scheme)
+        urls.push_back(url.value());
+    }
+  }
+  return urls;
 }
 
 port::StorageResult<Revision> verify_download(port::File& file, ProgressLines& progress) {
@@ -42,8 +59,9 @@ port::StorageResult<Revision> BackupSource::fetch(port::File& file) {
     fetched = client_.retry([&] { return attempt(file, false); }, 1);
   if (has_spared_quorum_) {
     return port::StorageError{"a member has vanished during the backup: " + loss_,
-                              "no other member was asked, because the quorum may need it. To take that risk, name "
-                              "one member alone in --endpoints, without --keep"};
+                              "no other member was asked for a snapshot, because the quorum may need it. Start or "
+                              "replace the missing member, and run this again. To take the risk instead, name one "
+                              "sound member alone in --endpoints, without --keep"};
   }
   if (!fetched) return port::StorageError{client_.sentence(fetched.error())};
   if (!written_) return written_.error();
@@ -111,8 +129,10 @@ BackupSource::Called BackupSource::download(port::File& file) {
   const server::CallFailure& failure = read.error();
   if (failure.text.starts_with(text(ErrorCode::unreadable_database)) || is(failure, ErrorCode::compacted))
     return server::CallFailure{.text = failure.text};
-  // A member that responds with an error of its own is still there.
-  if (is_passing(failure) && !failure.text.starts_with("etcdserver: ")) loss_ = client_.sentence(failure);
+  // A member that responds with an error of its own is still there. A proxy's 429 only limits the rate of calls.
+  const bool is_refused =
+      failure.text.starts_with("etcdserver: ") || failure.text == std::string(api::no_grpc_status) + "429";
+  if (is_passing(failure) && !is_refused) loss_ = client_.sentence(failure);
   return failure;
 }
 
@@ -126,11 +146,9 @@ Result<bool, server::CallFailure> BackupSource::has_spare_voter() {
   }
   const std::size_t voters = silent.size();
   const std::vector<Url>& endpoints = client_.settings().endpoints;
-  // A balancer needs several connections to show each of its members.
-  const std::size_t probes = endpoints.size() >= voters ? endpoints.size() : endpoints.size() * 2 * voters;
-  for (std::size_t number = 0; number < probes; ++number) {
+  for (const Url& url : urls_to_probe(endpoints, list, voters)) {
     ClientSettings settings = client_.settings();
-    settings.endpoints = {endpoints[number % endpoints.size()]};
+    settings.endpoints = {url};
     ClusterClient probe(std::move(settings), server::BlockingClient::usual_message_bytes_max);
     const auto ask = [&]() -> Called {
       const auto header = read_linearizably(probe);

@@ -70,7 +70,7 @@ class Save {
   Printed save() {
     if (const auto status = kept_ > 0 ? series_.read() : Done{}; !status) return status.error();
     if (kept_ > 0 && files_.exists(loss_mark_))
-      source_.assume_loss("in an earlier run, which has left the file " + loss_mark_);
+      source_.assume_loss("in an earlier run, which has left the file " + path_.string() + ".vanished");
     const auto unfinished = unfinished_name(files_, path_);
     if (!unfinished) return unfinished.error();
     Revision revision;
