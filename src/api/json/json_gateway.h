@@ -44,8 +44,8 @@ class JsonCall {
   Result<Bytes, GrpcStatus> take_request();
   std::size_t held_bytes() const { return requests_.size(); }
 
-  /// Appends `fields`. False if the body has reached `bytes_max`
-  /// before their end: then the next call continues with the same arguments.
+  /// Appends `fields`. False if the body has reached `bytes_max` before their end: then the next call continues with
+  /// the same arguments.
   Result<bool, GrpcStatus> write(BytesView fields, bool ends_message, HttpResponse& response, std::size_t bytes_max);
   /// The size of the text for the message of a stream that has these parts, and then events of `events_text_bytes`.
   std::uint64_t text_bytes(std::span<const BytesView> parts, std::uint64_t events_text_bytes = 0) const;

@@ -1,5 +1,5 @@
 // Runs one real member with default limits, and the clients of a plan. It uses only the member's ports, and reads
-// nothing inside the member but its total memory.
+// nothing inside the member but its total memory and the recount of its bytes.
 #ifndef METASTORE_SIM_CROWD_RUN_H_
 #define METASTORE_SIM_CROWD_RUN_H_
 
