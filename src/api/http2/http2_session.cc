@@ -468,8 +468,8 @@ void Http2Session::on_http_body(Stream& stream, BytesView bytes) {
   if (body.size() > options_.body_bytes_max())
     return refuse(stream, {StatusCode::resource_exhausted, body_too_large(options_.body_bytes_max()), 413});
   // The client of a stream may be silent between its objects.
-  stream.has_begun&& body.empty() ? unfinished_.remove(stream.unfinished)
-                                  : unfinished_.on_part(stream.unfinished, now_);
+  if (stream.has_begun && body.empty()) return unfinished_.remove(stream.unfinished);
+  unfinished_.on_part(stream.unfinished, now_);
 }
 
 void Http2Session::on_json_objects(Stream& stream, BytesView bytes) {
