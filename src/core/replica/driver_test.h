@@ -68,10 +68,13 @@ struct Driver {
 
   void turn(std::vector<Event> events = {}) {
     Effects effects;
+    const bool was_handing_over = replica.status().is_handing_over;
     for (const raft::LogRead& read : std::exchange(log_reads, {})) events.emplace_back(take(read));
     if (now >= wake_at) replica.step({now, Woken{}}, effects);
     for (Event& event : events) replica.step({now, std::move(event)}, effects);
     replica.step({now, BatchEnded{}}, effects);
+    // Resignations are not saved. If one waited for the next turn, a replay that begins there would lose it.
+    if (!was_handing_over && replica.status().is_handing_over) CHECK(!effects.resignations.empty());
     log_reads = std::move(effects.log_reads);
     wake_at = log_reads.empty() ? effects.wake_at : now;
     for (raft::LogWrite& write : effects.log_writes) log.push_back(std::move(write));
