@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "core/base/descriptors.h"
+
 namespace metastore::net {
 namespace {
 
@@ -24,7 +26,8 @@ std::uint64_t sockets_max() {
     if (setrlimit(RLIMIT_NOFILE, &raised) == 0) descriptors = raised;
   }
   const std::uint64_t all = descriptors.rlim_cur;
-  const std::uint64_t own = std::clamp(all / 4, own_descriptors_min, own_descriptors_max);
+  const std::uint64_t own =
+      std::clamp(all / 4, own_descriptors_min, own_descriptors_max) + descriptors_for_removed_files(all);
   return all > own ? all - own : 0;
 }
 

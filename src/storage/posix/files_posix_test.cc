@@ -21,6 +21,14 @@ mode_t permissions_of(const std::string& path) {
   return status.st_mode & 0777;
 }
 
+TEST_CASE("the log segments of a whole trace may wait to be freed, unless room or descriptors are scarce") {
+  constexpr std::uint64_t gibibyte = 1 << 30;
+  CHECK(Shrinker::waiting_files_max(100 * gibibyte, 524'288) >= 128);
+  CHECK(Shrinker::waiting_files_max(100 * gibibyte, 1'024) == 16);
+  CHECK(Shrinker::waiting_files_max(3 * gibibyte, 524'288) == 16);
+  CHECK(Shrinker::waiting_files_max(gibibyte, 524'288) == 0);
+}
+
 TEST_CASE("a large file is cut only when it has no name and no other reader") {
   TempDirectory directory;
   const std::string path = directory.path() + "/large";

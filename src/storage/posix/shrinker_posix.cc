@@ -1,12 +1,16 @@
 #include "storage/posix/shrinker_posix.h"
 
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
+
+#include "core/base/descriptors.h"
 
 namespace metastore::storage {
 
@@ -17,16 +21,22 @@ constexpr off_t cut_bytes = 1 << 20;
 constexpr std::chrono::milliseconds cut_pause{4};
 /// The engine's readers leave a replaced file within so many pauses.
 constexpr int refusals_max = 250;
-/// With more files waiting or less room left, the room matters more than the log's syncs.
-constexpr std::size_t waiting_files_max = 16;
-constexpr std::uint64_t free_bytes_min = 2ULL << 30;
 
-bool is_disk_tight(int file) {
+/// 0 if that is unknown.
+std::size_t waiting_files_max_beside(int file) {
   struct statvfs space{};
-  return ::fstatvfs(file, &space) != 0 || std::uint64_t{space.f_bavail} * space.f_frsize < free_bytes_min;
+  rlimit descriptors{};
+  if (::fstatvfs(file, &space) != 0 || ::getrlimit(RLIMIT_NOFILE, &descriptors) != 0) return 0;
+  return Shrinker::waiting_files_max(std::uint64_t{space.f_bavail} * space.f_frsize, descriptors.rlim_cur);
 }
 
 }  // namespace
+
+std::size_t Shrinker::waiting_files_max(std::uint64_t free_bytes, std::uint64_t descriptors) {
+  // Sixteen log segments take 1 GiB. They may wait for each 2 GiB that are free.
+  constexpr std::uint64_t files = 16;
+  return std::min(files * (free_bytes >> 31), files + descriptors_for_removed_files(descriptors));
+}
 
 Shrinker::~Shrinker() {
   {
@@ -46,7 +56,7 @@ int Shrinker::open(int directory, const char* path) {
 
 void Shrinker::take(int file) {
   if (file < 0) return;
-  if (is_disk_tight(file) || !has_thread()) return static_cast<void>(::close(file));
+  if (waiting_files_max_beside(file) == 0 || !has_thread()) return static_cast<void>(::close(file));
   const std::scoped_lock lock(mutex_);
   files_.push_back(file);
   changed_.notify_one();
@@ -74,9 +84,9 @@ void Shrinker::work() {
     changed_.wait(lock, [this] { return is_stopping_ || !files_.empty(); });
     if (is_stopping_) return;
     const int file = files_.front();
-    const bool is_behind = files_.size() > waiting_files_max;
+    const std::size_t waiting = files_.size();
     lock.unlock();
-    const Cut result = is_behind || is_disk_tight(file) ? Cut::impossible : cut(file);
+    const Cut result = waiting > waiting_files_max_beside(file) ? Cut::impossible : cut(file);
     refusals += result == Cut::refused;
     const bool is_over = result == Cut::impossible || refusals == refusals_max;
     if (is_over) ::close(file);

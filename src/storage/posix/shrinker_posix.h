@@ -29,6 +29,9 @@ class Shrinker {
   /// Takes over a result of open(), whether the file has lost the name or not.
   void take(int file);
 
+  /// Further files are freed at once, because room and descriptors matter more than the log's syncs.
+  static std::size_t waiting_files_max(std::uint64_t free_bytes, std::uint64_t descriptors);
+
   enum class Cut : std::uint8_t {
     made,
     refused,     ///< The file is open elsewhere.
