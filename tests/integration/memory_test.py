@@ -50,10 +50,13 @@ class Limited(unittest.TestCase):
         peak, is_over = [0], threading.Event()
 
         def sample():
+            peak[0] = max(peak[0], server.resident("RssAnon"))
+
+        def keep_sampling():
             while not is_over.wait(0.02):
                 # The member may be down.
                 with contextlib.suppress(Exception):
-                    peak[0] = max(peak[0], server.resident("RssAnon"))
+                    sample()
 
         def judge():
             is_over.set()
@@ -62,12 +65,15 @@ class Limited(unittest.TestCase):
             if group:
                 self.assertEqual(0, group.kills())
 
-        threading.Thread(target=sample).start()
+        self.sample = sample
+        threading.Thread(target=keep_sampling).start()
         self.addCleanup(judge)
         return server
 
     def start(self, *arguments):
         self.server = self.enterContext(self.limit(Server(METASTORE, ["--quota-backend-bytes=-1", *arguments])))
+        # A short test may end before the thread's first sample.
+        self.sample()
 
     def call(self, route, **fields):
         return HttpClient(self, self.server.endpoint).call(route, **fields)
