@@ -6,7 +6,6 @@ Options: [--kills N | --older METASTORE --release COMMIT]
 With N, the pauses are printed and must stay within their limits. Without it there are only a few kills, and no limits.
 With OLD_METASTORE, the members begin as that version, and each starts again as the new one."""
 
-import concurrent.futures
 import json
 import os
 import re
@@ -14,7 +13,6 @@ import statistics
 import subprocess
 import time
 import unittest
-import urllib.request
 
 from tests.integration.servers import Cluster, etcdctl, ids, roll_back
 from tests.options import LOAD_CLIENT, METASTORE, OLDER, option
@@ -133,21 +131,15 @@ class LeaderKills(unittest.TestCase):
                 member.kill()
                 member.start()
                 self.assertEqual(0, etcdctl(member.endpoint, "put", "published", "v")[0])
-                # It also waits until its whole log is committed, which this leader never tells an older copy. So the
-                # copy needs a checkpoint at the end of its log, and a defragmentation begins with one.
-                self.assertEqual(0, etcdctl(member.endpoint, "defrag")[0])
                 roll_back(member)
+                logged = len(member.log())
                 member.start(wait=False)
-                member.wait_ready("/health?serializable=true")
-                keys = [f"after/{number}" for number in range(3)]
-                with concurrent.futures.ThreadPoolExecutor() as pool:
-                    puts = [pool.submit(etcdctl, member.endpoint, "put", key, "v") for key in keys]
-                    pending = f"etcd_server_proposals_pending {len(keys)}".encode()
-                    while not puts[0].done():
-                        with urllib.request.urlopen(f"http://{member.endpoint}/metrics") as page:
-                            if pending in page.read():
-                                break
-                    etcdctl(leader.endpoint, "move-leader", ids(leader)[successor.name])
-                acknowledged = {key for key, put in zip(keys, puts, strict=True) if put.result()[0] == 0}
-                self.assertLessEqual(acknowledged, set(etcdctl(leader.endpoint, "get", "", "--prefix")[1].split()))
+                # This leader never sends an older copy the entries that it has forgotten, so the copy takes no client.
+                wait_until(lambda: "leader found" in member.log()[logged:])
+                self.assertNotEqual(0, etcdctl(member.endpoint, "put", "early", "v", "--command-timeout=1s")[0])
+                self.assertNotIn("ready to serve", member.log()[logged:])
+                self.assertEqual(0, etcdctl(leader.endpoint, "move-leader", ids(leader)[successor.name])[0])
                 member.wait_ready()
+                self.assertEqual(0, etcdctl(member.endpoint, "put", "after", "v")[0])
+                keys = etcdctl(member.endpoint, "get", "", "--prefix", "--keys-only", "--consistency=s")[1].split()
+                self.assertLessEqual({"after", *(f"forgotten/{number}" for number in range(5))}, set(keys))
