@@ -2,6 +2,7 @@
 its own directory. No server outlives its `with` block."""
 
 import atexit
+import collections
 import contextlib
 import json
 import os
@@ -41,14 +42,19 @@ HOST = f"127.{1 + (os.getpid() >> 16) % 254}.{(os.getpid() >> 8) % 256}.{1 + os.
 os.environ["no_proxy"] = ",".join([HOST, "127.0.0.1", "localhost", urllib.request.getproxies().get("no", "::1")])
 
 
+# The kernel may choose a port again while its server has not started yet, or is down.
+_recent_ports: collections.deque[int] = collections.deque(maxlen=1_000)
+
+
 def free_ports(count):
-    """Ports chosen by the kernel. The sockets stay open until all are chosen, so that no two are the same."""
-    sockets = [socket.socket() for _ in range(count)]
-    for one in sockets:
-        one.bind((HOST, 0))
-    ports = [one.getsockname()[1] for one in sockets]
-    for one in sockets:
-        one.close()
+    """Ports chosen by the kernel, and not by a recent call."""
+    ports: list[int] = []
+    while len(ports) < count:
+        with socket.socket() as one:
+            one.bind((HOST, 0))
+            if (port := one.getsockname()[1]) not in _recent_ports:
+                _recent_ports.append(port)
+                ports.append(port)
     return ports
 
 
