@@ -267,10 +267,10 @@ class Directory(BrokenMachine):
         tracer = self.member.process
         self.addCleanup(tracer.wait)
         self.addCleanup(end_group, tracer.pid)
-        wait_until(lambda: children(tracer.pid) and children(children(tracer.pid)[0]), 60)
-        parent = children(tracer.pid)[0]
-        child = children(parent)[0]
-        wait_until(lambda: os.path.realpath(self.member.path(ENGINE_FILE)) in files_of(child), 60)
+        # strace also has children of its own, which end at once.
+        file = os.path.realpath(self.member.path(ENGINE_FILE))
+        [parent] = wait_until(lambda: [one for one in children(tracer.pid)
+                                       if any(file in files_of(child) for child in children(one))], 60)
         os.kill(parent, signal.SIGKILL)
         # The parent's locks are released after its list of files is gone, and before it becomes a zombie.
         wait_until(lambda: has_ended(parent), 60)
