@@ -171,11 +171,12 @@ Stock Shelf::stock() const {
 
 std::size_t Shelf::count_expired() const {
   // A running member writes a file every minute. A longer distance is a stop or a step of the clock, and counts as no
-  // time. So a wrong clock expires nothing.
+  // time. So a wrong clock expires nothing. It even takes a second off, because the times in the names are rounded
+  // down, and each stretch between such distances may seem almost a second too long.
   const std::int64_t distance_max = (options_.mark_interval() * 2 + options_.interval).milliseconds() / 1'000 + 1;
   const std::int64_t retention = (options_.retention.milliseconds() + 999) / 1'000;
   const auto counted = [&](std::uint64_t from, std::uint64_t to) {
-    return std::cmp_less_equal(to - from, distance_max) ? static_cast<std::int64_t>(to - from) : 0;
+    return std::cmp_less_equal(to - from, distance_max) ? static_cast<std::int64_t>(to - from) : -1;
   };
   // A restart archives some entries again, so the files are not in the order of their times. Each second counts once.
   std::set<std::uint64_t> times{static_cast<std::uint64_t>(now_.unix_nanoseconds / second_nanoseconds)};

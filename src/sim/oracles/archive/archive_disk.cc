@@ -152,11 +152,11 @@ void ArchiveDisk::check_pruning() {
     if (bases > 1) seconds.insert(name.unix_seconds);
   }
   if (bases < 2) return;
-  // A longer distance between two files may be a stop, or a step of the clock.
+  // A longer distance between two files may be a stop, or a step of the clock. Rounding may add a second for each.
   Duration age;
-  for (std::uint64_t former = 0; const std::uint64_t second : seconds) {
+  for (std::uint64_t former = *seconds.begin(); const std::uint64_t second : seconds) {
     const Duration distance = Duration::seconds(static_cast<std::int64_t>(second - std::exchange(former, second)));
-    if (distance <= options_.mark_interval() * 2 + Duration::seconds(1)) age = age + distance;
+    age = distance <= options_.mark_interval() * 2 + Duration::seconds(1) ? age + distance : age - Duration::seconds(1);
   }
   const bool is_due = bytes > options_.bytes_max || age > options_.retention + Duration::seconds(2);
   if (is_due && ++overdue_[all.front().text()] > 2)
