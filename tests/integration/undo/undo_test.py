@@ -408,35 +408,31 @@ class Undo(unittest.TestCase):
         self.assertRegex(out, r"stopped at the key app/\d+: .*database space exceeded")
         self.assertIn(f"Wrote {len(self.records(keys_only=True))} of 900 keys.", out)
 
-    def test_a_write_whose_response_is_lost_is_not_repeated_after_a_client_has_deleted_its_key(self):
-        self.start()
-        keys, flags = self.delete_keys(300)
-        before = self.put("other")
+    def undo_with_a_lost_response(self, flags, key, meanwhile):
+        """Breaks the undo's link once it has written `key`, runs `meanwhile`, and returns the undo's output."""
         with contextlib.ExitStack() as stack:
             with Switchboard([], 0.4) as link:
                 endpoints = f"{HOST}:{link.before(self.server.client_port)},{self.server.endpoint}"
                 undo = stack.enter_context(self.launch(*flags, "--command-timeout=60s", ETCDCTL_ENDPOINTS=endpoints))
                 stack.callback(undo.kill)
-                wait_until(lambda: self.http.call("kv/range", key=b64(keys[100])).get("kvs"), 120)
+                wait_until(lambda: self.http.call("kv/range", key=b64(key)).get("kvs"), 120)
                 undo.send_signal(signal.SIGSTOP)
-            self.ctl("del", "--prefix", "app/")
+            meanwhile()
             undo.send_signal(signal.SIGCONT)
-            self.assertIn("Wrote 300 of 300 keys.", undo.communicate(timeout=120)[0])
+            return undo.communicate(timeout=120)[0]
+
+    def test_a_write_whose_response_is_lost_is_not_repeated_after_a_client_has_deleted_its_key(self):
+        self.start()
+        keys, flags = self.delete_keys(300)
+        before = self.put("other")
+        output = self.undo_with_a_lost_response(flags, keys[100], lambda: self.ctl("del", "--prefix", "app/"))
+        self.assertIn("Wrote 300 of 300 keys.", output)
         self.assertEqual(self.put("other") - before, 302)
 
     def test_a_key_that_goes_alone_is_not_repeated_either(self):
         self.start()
         keys, flags = self.delete_keys(1)
-        with contextlib.ExitStack() as stack:
-            with Switchboard([], 0.4) as link:
-                endpoints = f"{HOST}:{link.before(self.server.client_port)},{self.server.endpoint}"
-                undo = stack.enter_context(self.launch(*flags, "--command-timeout=60s", ETCDCTL_ENDPOINTS=endpoints))
-                stack.callback(undo.kill)
-                wait_until(lambda: self.http.call("kv/range", key=b64(keys[0])).get("kvs"), 120)
-                undo.send_signal(signal.SIGSTOP)
-            self.delete(*keys)
-            undo.send_signal(signal.SIGCONT)
-            self.assertIn("Wrote 1 of 1 key.", undo.communicate(timeout=120)[0])
+        self.assertIn("Wrote 1 of 1 key.", self.undo_with_a_lost_response(flags, keys[0], lambda: self.delete(*keys)))
         self.assertEqual(self.records(), [])
 
     def test_an_undo_passes_a_proxy_that_drops_progress_requests(self):
