@@ -369,7 +369,7 @@ class EngineLmdb final : public port::Engine {
     return file ? files_.sync_directory(engine_directory) : file.error();
   }
 
-  /// Errors: the current file cannot be read. Other failures end only the copy.
+  /// A failure ends only the copy, even if the current file cannot be read.
   void begin_copy(std::uint64_t yielded_bytes) {
     EngineOptions durable = options_;
     durable.syncs = true;
