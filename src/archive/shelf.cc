@@ -171,8 +171,8 @@ Stock Shelf::stock() const {
 
 std::size_t Shelf::count_expired() const {
   // A running member writes a file every minute. A longer distance is a stop or a step of the clock, and counts as no
-  // time. So a wrong clock expires nothing. It even takes a second off, because the times in the names are rounded
-  // down, and each stretch between such distances may seem almost a second too long.
+  // time. So a wrong clock expires nothing. The names have whole seconds, so each unbroken run of files may seem
+  // almost a second too long. Each longer distance therefore lowers the age by one second.
   const std::int64_t distance_max = (options_.mark_interval() * 2 + options_.interval).milliseconds() / 1'000 + 1;
   const std::int64_t retention = (options_.retention.milliseconds() + 999) / 1'000;
   const auto counted = [&](std::uint64_t from, std::uint64_t to) {
