@@ -14,7 +14,7 @@ namespace metastore::sim {
 class StallingClients::Line final : private port::ConnectionUser {
  public:
   Line(ClientTransport& transport, Stall stall, Duration patience)
-      : connection_(transport.network()->connect(transport.port(), {"root", host_of(stall)})),
+      : connection_(transport.network()->connect(transport.port(), {"root", host_of(stall), true})),
         stall_(stall),
         patience_(patience) {
     connection_->set_user(*this);

@@ -270,8 +270,9 @@ std::string_view Watcher::find_late_progress(Duration quiet, Duration bound) {
 void Watcher::check_promptness(const PromptnessObserver* member, Duration bound) {
   const Instant now = stage_.world.now();
   const bool may_await_leader = call_->terms().requires_leader && responses_ == 0;
-  const Instant excused_at =
-      member == nullptr || call_->is_stalled() || may_await_leader ? now : member->stream_excused_at();
+  Instant excused_at = now;
+  if (member != nullptr && !call_->is_stalled() && !may_await_leader)
+    excused_at = responses_ == 0 ? member->request_excused_at() : member->stream_excused_at();
   const auto waits = [&](Watch& watch) { return is_owed(watch, member->store()); };
   const auto has_begun = [&](const Watch& watch) {
     return watch.session->asked_start <= member->store().current_revision().value() + 1;

@@ -110,6 +110,7 @@ Status<server::BootError> Machine::boot_member(const server::MemberOptions& opti
   subject_.is_on_own_disk = disks_.is_on_own_disk();
   subject_.is_corrupt = disks_.is_corrupt();
   subject_.member = member_.get();
+  subject_.network = &around_.network;
   subject_.loop = loop_.get();
   subject_.files = &files();
   subject_.workers = workers_.view();

@@ -12,6 +12,7 @@
 #include "sim/world/counts.h"
 #include "sim/world/files_sim.h"
 #include "sim/world/loop_sim.h"
+#include "sim/world/network_sim.h"
 #include "sim/world/world.h"
 
 namespace metastore::sim {
@@ -37,17 +38,20 @@ struct Subject {
   bool is_corrupt = false;  ///< Its state differs on purpose.
   bool is_damaged = false;  ///< A fault has changed its files.
   server::LocalMember* member = nullptr;
+  const NetworkSim* network = nullptr;
   const LoopSim* loop = nullptr;  ///< The member's own clock.
   const FilesSim* files = nullptr;
   WorkerView workers = {};
   Instant steady_since = {};  ///< Its boot, or the end of its last pause.
 
   const Replica& replica() const { return member->replica(); }
-  /// Whether the plan has limited the memory for clients so much that they can fill it.
-  bool has_small_budget() const {
+  /// The least memory that the plan leaves for requests, and for responses.
+  std::uint64_t pool_bytes_min() const {
     const Limits& limits = replica().config().limits;
-    return limits.clients_bytes_max < no_bound || limits.memory_bytes_max < no_bound;
+    return std::min(limits.clients_bytes_max, limits.memory_bytes_max / 32);
   }
+  /// Whether clients can fill it.
+  bool has_small_budget() const { return pool_bytes_min() < no_bound / 32; }
 };
 
 /// A mark of the member's own compaction releases log segments. The mark of a snapshot does not.

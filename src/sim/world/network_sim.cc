@@ -4,9 +4,14 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/integer.h"
 #include "sim/world/calling.h"
 
 namespace metastore::sim {
+
+/// The number of a link decides the port from which it comes.
+constexpr std::uint64_t first_port = 32'768;
+constexpr std::uint64_t ports = 28'000;
 
 /// One side of a connection: the bytes on their way to it, and the user to notify.
 class NetworkSim::End {
@@ -36,6 +41,10 @@ class NetworkSim::End {
   void set_remote(const ClientIdentity& client) {
     remote_address_.replace(0, remote_address_.find(':'), client.host);
     common_name_ = client.common_name;
+    stalls_ = client.stalls;
+  }
+  Instant flowing_at() const {
+    return incoming_.empty() && borrower_ == nullptr && !stalls_ ? delivered_at_ : network_.world_.now();
   }
 
   void arrive(std::string bytes);
@@ -92,6 +101,8 @@ class NetworkSim::End {
   Timer drain_;
   std::deque<Piece> incoming_;
   std::uint64_t incoming_bytes_ = 0;
+  Instant delivered_at_;
+  bool stalls_ = false;
   bool is_end_coming_ = false;
   bool is_told_end_ = false;
   bool is_paused_ = false;
@@ -111,7 +122,7 @@ struct NetworkSim::Link {
         faults(from == 0 ? owner.faults_ : owner.faults_between_machines_),
         counts(from == 0 ? owner.counts_ : owner.counts_between_machines_),
         near(owner, *this, "127.0.0.1:" + std::to_string(to_port)),
-        far(owner, *this, "127.0.0.1:" + std::to_string(32'768 + number % 28'000)) {}
+        far(owner, *this, "127.0.0.1:" + std::to_string(first_port + number % ports)) {}
   /// The connection reaches the far side.
   void arrive();
   /// The far side's listener has begun to accept.
@@ -149,6 +160,7 @@ struct NetworkSim::Link {
   void resume();
   /// The process on one side resumes.
   void thaw();
+  Instant flowing_at() const { return std::max(near.flowing_at(), far.flowing_at()); }
   Duration draw_delay() { return network.prng_.between(faults.delay_min, faults.delay_max); }
   void detached() {
     if (connector == nullptr && !near.is_attached() && !far.is_attached() && (has_arrived || is_arrival_held)) {
@@ -389,6 +401,7 @@ void NetworkSim::End::deliver() {
   const Piece piece = std::move(incoming_.front());
   incoming_.pop_front();
   incoming_bytes_ -= piece.bytes.size();
+  delivered_at_ = network_.world_.now();
   if (other().is_writing_ && incoming_bytes_ <= link_.faults.window_bytes) other().drain_soon();
   deliver_soon();
   if (!piece.is_end) return user_->on_bytes(piece.bytes);
@@ -541,6 +554,20 @@ NetworkSim::Link& NetworkSim::begin_link(Site site, int port) {
 Instant NetworkSim::disturbed_at(Site one, Site other) const {
   const auto found = disturbed_at_.find(std::minmax(one, other));
   return found == disturbed_at_.end() ? Instant() : found->second;
+}
+
+Instant NetworkSim::flowing_at(std::string_view address) const {
+  const auto port = to_integer<std::uint64_t>(address.substr(address.rfind(':') + 1));
+  const auto link = port ? links_.find(next_link_ - (next_link_ + first_port - *port) % ports) : links_.end();
+  return link == links_.end() ? Instant() : link->second->flowing_at();
+}
+
+Instant NetworkSim::clients_flowing_at(Site site) const {
+  Instant at;
+  for (const auto& [id, link] : links_) {
+    if (link->near_site == 0 && link->far_process == site) at = std::max(at, link->flowing_at());
+  }
+  return at;
 }
 
 void NetworkSim::mend_all() {

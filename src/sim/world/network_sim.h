@@ -62,6 +62,7 @@ using Site = std::uint64_t;
 struct ClientIdentity {
   std::string common_name = {};  ///< Of its certificate.
   std::string host = "127.0.0.1";
+  bool stalls = false;  ///< It keeps bytes waiting on purpose, even while its link is idle.
 };
 
 class NetworkSim final : public port::Network {
@@ -98,6 +99,10 @@ class NetworkSim final : public port::Network {
   std::uint64_t changes() const { return changes_; }
   /// The last cut, repair or reset between two sites, in either direction.
   Instant disturbed_at(Site one, Site other) const;
+  /// The last moment at which bytes were on their way to or from the client with this address, or waited for it.
+  Instant flowing_at(std::string_view address) const;
+  /// The same for all clients of a machine.
+  Instant clients_flowing_at(Site site) const;
   void mend_all();
   /// The machine lost its power: it sends nothing more, not even the end of its connections.
   void darken(Site site) { dark_.insert(site); }

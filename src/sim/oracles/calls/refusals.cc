@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/limit_line.h"
+#include "core/kv/command.h"
 #include "core/kv/cost.h"
 
 namespace metastore::sim {
@@ -81,6 +82,21 @@ std::uint64_t RefusalOracle::reached(Limit limit) const {
   return waiting_max_ * (size_max_ + queued_request_bytes) * 4;
 }
 
+bool RefusalOracle::has_applied_alarm(const ReplicaStatus& status) const {
+  // It takes two entries to raise and clear an alarm.
+  if (calls_.empty() || status.applied_index <= applied_.next()) return false;
+  const raft::Raft& raft = replica_.raft();
+  if (applied_ < raft.compacted_index()) return true;
+  for (LogIndex at = applied_.next(); at <= status.applied_index; at = at.next()) {
+    const raft::Entry& entry = raft.entry(at);
+    // Only short entries are decoded, to save time.
+    if (entry.type != raft::EntryType::normal || entry.data.size() > 128) continue;
+    const auto command = kv::decode_command(entry.data.view());
+    if (command && holds_alternative<kv::AlarmRequest>(command->body)) return true;
+  }
+  return false;
+}
+
 bool RefusalOracle::has_cause(const Call& call, ErrorCode error) const {
   const Config& config = replica_.config();
   switch (error) {
@@ -97,8 +113,7 @@ bool RefusalOracle::has_cause(const Call& call, ErrorCode error) const {
     case ErrorCode::stopped:
       // The oracle liveness/keeps-working-streams checks these.
       if (call.method == kv::Method::lease_keep_alive && replica_.health().sends_clients_away()) return true;
-      return (is_stopping_ && is_endless(call.method)) || has_run_ || !had_store_ || !replica_.has_store() ||
-             replica_.status().is_removed;
+      return (is_stopping_ && is_endless(call.method)) || has_run_ || lacks_store_ || replica_.status().is_removed;
     case ErrorCode::no_leader:
       return kv::kind(call.method) == kv::Kind::stream || replica_.status().is_removed;
     case ErrorCode::deadline_exceeded:
@@ -115,7 +130,6 @@ bool RefusalOracle::has_cause(const Call& call, ErrorCode error) const {
 std::string RefusalOracle::check_limits(const Effects& effects) {
   is_overloaded_ = std::exchange(has_leader_refused_, false);
   for (const LogLine& line : effects.log_lines) {
-    if (line.message == "alarm raised") alarmed_at_ = now_;
     const Limit limit = limit_of(line);
     if (limit == nullptr) continue;
     is_overloaded_ = true;
@@ -147,10 +161,11 @@ std::string RefusalOracle::check_ends(const Effects& effects) {
   return wrong;
 }
 
-std::string RefusalOracle::on_turn(const ReplicaStatus& status, const Effects& effects) {
+std::string RefusalOracle::on_turn(const ReplicaStatus& status, const Effects& effects, Causes causes) {
+  lacks_store_ = causes.lacks_store;
   size_max_ = std::max(size_max_, status.size_bytes);
-  if (has_alarm_ || !status.alarms.empty()) alarmed_at_ = now_;
-  if (std::exchange(was_full_, replica_.is_memory_full()) || was_full_) tight_at_ = now_;
+  if (has_alarm_ || !status.alarms.empty() || has_applied_alarm(status)) alarmed_at_ = now_;
+  if (std::exchange(was_full_, causes.is_memory_full) || was_full_) tight_at_ = now_;
   std::string wrong = check_limits(effects);
   if (wrong.empty()) wrong = check_ends(effects);
   // A call may be held for one timeout, and wait for another.
@@ -171,7 +186,6 @@ void RefusalOracle::remember_state(const ReplicaStatus& status) {
   applied_ = status.applied_index;
   unsaved_bytes_ = replica_.store().unsaved_bytes();
   has_alarm_ = !status.alarms.empty();
-  had_store_ = replica_.has_store();
 }
 
 }  // namespace metastore::sim

@@ -19,8 +19,13 @@ class RefusalOracle {
   RefusalOracle(const Replica& replica, bool has_run);
 
   void on_input(const Input& input);
+  /// What can have held in a turn. A simulation knows it from outside (pressure.h). A replay asks the replica.
+  struct Causes {
+    bool is_memory_full = false;
+    bool lacks_store = false;
+  };
   /// Returns what is wrong, or "".
-  std::string on_turn(const ReplicaStatus& status, const Effects& effects);
+  std::string on_turn(const ReplicaStatus& status, const Effects& effects, Causes causes);
   /// Whether the last turn had a cause for "too many requests".
   bool is_overloaded() const { return is_overloaded_; }
 
@@ -38,6 +43,8 @@ class RefusalOracle {
   void forget(RequestId id);
   /// An upper bound of what the limit has counted in this turn.
   std::uint64_t reached(Limit limit) const;
+  /// Whether this turn has applied an entry about an alarm. A later entry may have cleared that alarm already.
+  bool has_applied_alarm(const ReplicaStatus& status) const;
   bool has_cause(const Call& call, ErrorCode error) const;
   std::string check_limits(const Effects& effects);
   std::string check_ends(const Effects& effects);
@@ -57,14 +64,14 @@ class RefusalOracle {
   bool has_leader_refused_ = false;
   bool is_overloaded_ = false;
   bool is_stopping_ = false;
+  bool lacks_store_ = false;
   // At the end of the last turn.
   LogIndex last_;
   LogIndex committed_;
   LogIndex applied_;
   std::uint64_t unsaved_bytes_ = 0;
   Instant tight_at_;  ///< When memory was last full.
-  bool was_full_ = replica_.is_memory_full();
-  bool had_store_ = true;
+  bool was_full_ = has_run_ && replica_.is_memory_full();
   bool has_alarm_ = false;
 };
 

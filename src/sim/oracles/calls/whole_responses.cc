@@ -52,32 +52,14 @@ void WholeResponseOracle::on_turn(const Effects& effects) {
     if (error != nullptr && *error == ErrorCode::reply_lost && !is_full) on_end(reply.id, *error);
   }
   fetches_ += effects.fetches.size();
-  for (const RequestId id : unfinished_) {
-    if (calls_[id].undrained_bytes == 0 && !awaits_credit(id) && !awaits_fetch(id) &&
-        effects.wake_at > subject_.loop->now()) {
-      fail(id, "waits for the rest of a message, and the member sleeps");
+  if (!unfinished_.empty() && fetches_ == 0 && effects.wake_at > subject_.loop->now() && !pressure_.is_short()) {
+    for (const RequestId id : unfinished_) {
+      if (calls_[id].undrained_bytes == 0 && !pressure_.may_fill_connection(id))
+        fail(id, "waits for the rest of a message, and the member sleeps");
     }
   }
   has_installed_ = false;
-  was_memory_full_ = subject_.replica().is_memory_full(subject_.replica().memory().kept_max() / 10);
   freed_bytes_ = subject_.replica().store().freed_bytes();
-}
-
-bool WholeResponseOracle::awaits_credit(RequestId id) const {
-  const Scheduler& scheduler = subject_.replica().calls().scheduler;
-  return std::ranges::any_of(scheduler.queue(), [&](const auto& queued) {
-    return queued.second.id == id && !scheduler.has_credit(queued.first.first);
-  });
-}
-
-bool WholeResponseOracle::awaits_fetch(RequestId id) const {
-  using enum mvcc::Holder::Kind;
-  const auto waits_as = [&](mvcc::Holder::Kind kind) {
-    return subject_.replica().holds().is_waiting({kind, id.value()});
-  };
-  // Without memory for answers, cursors keep what they have fetched, and so the room for other fetches.
-  return (fetches_ > 0 || !subject_.replica().calls().scheduler.has_credit(0)) &&
-         (waits_as(answer) || waits_as(small_answer) || waits_as(outbox));
 }
 
 void WholeResponseOracle::on_chunk(const Chunk& chunk) {
@@ -110,12 +92,12 @@ void WholeResponseOracle::on_end(RequestId id, std::optional<ErrorCode> error) {
         is_backup ? store.freed_bytes() - freed_before : store.unfreed_bytes() + store.freed_bytes() - freed_bytes_;
     ++given_up_;
     if (pinned > subject_.replica().config().limits.pinned_bytes_max) return;
-    if (was_memory_full_ && pinned > subject_.replica().memory().reserve()) return;
+    if (pressure_.may_be_full(12) && pinned > subject_.plan.limits.memory_bytes_max / 32) return;
     return fail(id, "is given up, although it pins " + std::to_string(pinned) + " bytes at most");
   }
   const bool is_over = error == ErrorCode::deadline_exceeded || error == ErrorCode::stopped ||
                        error == ErrorCode::no_leader || (error == ErrorCode::too_many_requests && is_watch) ||
-                       (error == ErrorCode::leader_changed && (has_installed_ || !subject_.replica().has_store()));
+                       (error == ErrorCode::leader_changed && (has_installed_ || pressure_.may_lack_store()));
   if (is_cut && !is_over) fail(id, "ends within a message");
 }
 

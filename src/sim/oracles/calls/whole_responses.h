@@ -11,13 +11,13 @@
 #include <set>
 #include <string>
 
-#include "sim/oracles/subject.h"
+#include "sim/oracles/liveness/pressure.h"
 
 namespace metastore::sim {
 
 class WholeResponseOracle {
  public:
-  explicit WholeResponseOracle(const Subject& subject) : subject_(subject) {}
+  WholeResponseOracle(const Subject& subject, const Pressure& pressure) : subject_(subject), pressure_(pressure) {}
 
   void on_booted();
   void on_input(const Input& input);
@@ -32,21 +32,18 @@ class WholeResponseOracle {
     std::uint64_t freed_before = 0;  ///< By the store, when the stream was opened.
   };
 
-  /// Whether this call itself lacks a value, and the disk is at work.
-  bool awaits_fetch(RequestId id) const;
-  bool awaits_credit(RequestId id) const;
   void on_chunk(const Chunk& chunk);
   void on_end(RequestId id, std::optional<ErrorCode> error);
   void fail(RequestId id, const std::string& what);
 
   const Subject& subject_;
+  const Pressure& pressure_;
   std::map<RequestId, Call> calls_;
   std::set<RequestId> unfinished_;  ///< The calls that are within a message.
   bool has_installed_ = false;      ///< In this turn.
   std::uint64_t freed_bytes_ = 0;   ///< By the store, before this turn.
   std::uint64_t replies_in_parts_ = 0;
   std::uint64_t events_in_parts_ = 0;
-  bool was_memory_full_ = false;
   std::uint64_t given_up_ = 0;
   std::uint64_t fetches_ = 0;  ///< Under way.
   std::uint64_t fetched_ = 0;

@@ -3,10 +3,21 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/kv/command.h"
 #include "core/kv/cost.h"
 #include "core/kv/request.h"
 
 namespace metastore::sim {
+namespace {
+
+bool rewrites_value(const Replica& replica, LogIndex index) {
+  const raft::Entry& entry = replica.raft().entry(index);
+  const auto command = entry.type == raft::EntryType::normal ? kv::decode_command(entry.data.view()) : std::nullopt;
+  return command &&
+         visit([&](const auto& body) { return kv::rewritten_bytes(replica.store(), body); }, command->body) > 0;
+}
+
+}  // namespace
 
 void ExcuseOracle::on_input(const Input& input) {
   if (const auto* written = get_if<LogWritten>(&input.event)) write_done_ = written->id;
@@ -51,13 +62,12 @@ std::string_view ExcuseOracle::check_fetches(const ReplicaStatus& status, const 
     if (!fetch.is_bulk) light_fetches_.insert(fetch.id);
   }
   const Replica& replica = subject_.replica();
-  const bool awaits_snapshot = !replica.has_store() || status.applied_index < replica.raft().compacted_index();
+  const bool awaits_snapshot = pressure_.may_lack_store() || status.applied_index < replica.raft().compacted_index();
   if (effects.wake_at <= subject_.loop->now() || awaits_snapshot || effects.lost_record) return {};
-  const bool does_log_need_value =
-      replica.holds().is_waiting({mvcc::Holder::Kind::entry}) || replica.calls().watches.awaits_values();
-  const bool needs_engine =
-      replica.awaits_checkpoint() && replica.memory().charged(Use::log) > replica.config().limits.checkpoint_bytes;
-  if (status.applied_index < status.commit_index && !needs_engine && (!does_log_need_value || light_fetches_.empty()))
+  const bool is_engine_busy = effects.checkpoint || !subject_.workers.engine->is_idle() ||
+                              status.applied_index > replica.raft().persisted_index();
+  if (status.applied_index < status.commit_index && light_fetches_.empty() &&
+      !(is_engine_busy && rewrites_value(replica, status.applied_index.next())))
     return "leaves a committed entry waiting although it fetches no value for it";
   // Only a read that waits for a value sets this floor.
   const bool does_read_need_value = replica.holds().floor() != mvcc::unpinned;
@@ -132,13 +142,14 @@ std::string_view ExcuseOracle::check_offer(const ReplicaStatus& status, const Ef
 std::string_view ExcuseOracle::check_alarms(const ReplicaStatus& status) {
   const Plan& plan = subject_.plan;
   causes_.store_bytes_max = std::max(causes_.store_bytes_max, status.size_bytes);
+  causes_.has_memory_filled = causes_.has_memory_filled || pressure_.may_be_full(2);
   if (std::ranges::count(status.alarms, kv::AlarmType::nospace, &kv::Alarm::type) == 0) return {};
-  if (plan.limits.memory_bytes_max < no_bound) return {};
+  if (causes_.has_memory_filled) return {};
   // A size that can shrink by itself may have had its peak within a turn.
   const std::int64_t full_bytes = plan.tuning.heals_quota ? plan.quota_bytes / 2 : plan.quota_bytes;
   if (plan.quota_bytes >= 0 && std::cmp_greater_equal(causes_.store_bytes_max + causes_.request_cost_max, full_bytes))
     return {};
-  return "has a space alarm although no member has reached the quota";
+  return "has a space alarm although no member has reached the quota or its memory limit";
 }
 
 std::string_view ExcuseOracle::check_removal(const Effects& effects) const {

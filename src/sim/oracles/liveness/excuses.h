@@ -10,7 +10,7 @@
 #include <set>
 #include <string_view>
 
-#include "sim/oracles/subject.h"
+#include "sim/oracles/liveness/pressure.h"
 
 namespace metastore::sim {
 
@@ -18,6 +18,7 @@ namespace metastore::sim {
 struct SharedCauses {
   std::set<MemberId> removals_asked;
   std::set<std::pair<Term, std::uint64_t>> damaged_snapshots;  ///< By the term and the image of their offers.
+  bool has_memory_filled = false;
   std::uint64_t store_bytes_max = 0;
   std::uint64_t request_cost_max = 0;
 };
@@ -25,7 +26,8 @@ struct SharedCauses {
 /// Checks one run of a member.
 class ExcuseOracle {
  public:
-  ExcuseOracle(const Subject& subject, SharedCauses& causes) : subject_(subject), causes_(causes) {}
+  ExcuseOracle(const Subject& subject, const Pressure& pressure, SharedCauses& causes)
+      : subject_(subject), pressure_(pressure), causes_(causes) {}
 
   void on_input(const Input& input);
   /// Returns what is wrong, or "". So do the private functions.
@@ -33,7 +35,7 @@ class ExcuseOracle {
 
  private:
   std::string_view check_workers(const Effects& effects);
-  /// A fetch excuses only what needs its values. Entries and gets never wait for the bulk fetches of lists.
+  /// Entries and gets never wait for the bulk fetches of lists. Only a write with ignore_value waits for a checkpoint.
   std::string_view check_fetches(const ReplicaStatus& status, const Effects& effects);
   std::string_view check_queues(const Effects& effects);
   std::string_view check_snapshots(const ReplicaStatus& status, const Effects& effects);
@@ -45,6 +47,7 @@ class ExcuseOracle {
   std::string_view check_removal(const Effects& effects) const;
 
   const Subject& subject_;
+  const Pressure& pressure_;
   SharedCauses& causes_;
   LogWriteId write_begun_;
   LogWriteId write_done_;

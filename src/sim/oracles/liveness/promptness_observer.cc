@@ -24,6 +24,12 @@ bool writes_remaining_time(const Effects& effects, LeaseId id) {
   return false;
 }
 
+bool may_have_long_response(kv::Method method) {
+  using enum kv::Method;
+  return method == range || method == range_stream || method == put || method == delete_range || method == txn ||
+         method == hash_kv;
+}
+
 bool has_comparison(const kv::TxnRequest& txn) {
   const auto compares = [](const kv::Operation& operation) {
     const auto* nested = get_if<kv::TxnRequest>(&operation.request);
@@ -167,23 +173,10 @@ void PromptnessObserver::see_reads() {
 }
 
 void PromptnessObserver::see_waits_for_clients(const ReplicaStatus& status) {
-  const Replica& replica = subject_.replica();
-  const Scheduler& scheduler = replica.calls().scheduler;
-  if (run_.is_short) run_.short_at = subject_.world.now();
-  // Without sockets, the plan itself charges the memory.
-  run_.is_short = (subject_.has_small_budget() || !subject_.plan.uses_sockets) && scheduler.is_short_of_memory();
-  if (run_.is_short) {
-    for (const auto& [place, grant] : scheduler.queue()) {
-      if (!scheduler.has_credit(place.first)) stop_timing(grant.id);
-    }
-  }
-  const bool is_compacting = !store().is_compacted();
-  if (run_.is_short || is_compacting) {
-    for (const auto& [id, method] : run_.calls) {
-      const bool lacks_room = run_.is_short && (method == kv::Method::hash_kv ||
-                                                replica.holds().is_waiting({mvcc::Holder::Kind::answer, id.value()}));
-      if (lacks_room || (is_compacting && method == kv::Method::compact)) stop_timing(id);
-    }
+  const bool is_short = !run_.calls.empty() && pressure_.is_short();
+  for (const auto& [id, method] : run_.calls) {
+    const bool may_lack_room = may_have_long_response(method) && (is_short || pressure_.may_fill_connection(id));
+    if (may_lack_room || (method == kv::Method::compact && !store().is_compacted())) stop_timing(id);
   }
   // This alarm refuses the revocation for which the keep-alive of an expired lease waits.
   if (std::ranges::count(status.alarms, kv::AlarmType::corrupt, &kv::Alarm::type) == 0) return;
@@ -219,17 +212,8 @@ Instant PromptnessObserver::busy_at() const {
                    workers.bulk_fetches->busy_at(), workers.crypto->busy_at()});
 }
 
-Instant PromptnessObserver::stream_excused_at() const {
-  // The gateway reads no large request while the engine is behind, or while other requests fill its budget.
-  const api::MemoryBudget& budget = subject_.member->gateway().budget();
-  const bool is_crowded = subject_.has_small_budget() && budget.has_waiting(api::Pool::requests);
-  if (run_.is_short || (subject_.plan.uses_sockets && (is_crowded || subject_.replica().is_engine_behind())))
-    return subject_.world.now();
-  return std::max(busy_at(), run_.short_at);
-}
-
 Instant PromptnessObserver::call_excused_at() const {
-  return run_.calls.empty() ? std::max(run_.held_at, stream_excused_at()) : subject_.world.now();
+  return run_.calls.empty() ? std::max(run_.held_at, request_excused_at()) : subject_.world.now();
 }
 
 void PromptnessObserver::count(Counts& counts) const {

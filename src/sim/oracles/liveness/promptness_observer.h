@@ -1,6 +1,7 @@
 // Tells the PromptnessOracle (liveness/prompt-responses) about the calls of one member, and what each of them needs.
 // Calls that wait for another client are left out: large transactions, which take turns; changes of members and of the
-// leader; defragmentations and physical compactions, which wait for readers; and large responses without credit.
+// leader; defragmentations and physical compactions, which wait for readers; and calls with keys or values
+// in their responses, while unread responses can fill the memory.
 #ifndef METASTORE_SIM_ORACLES_LIVENESS_PROMPTNESS_OBSERVER_H_
 #define METASTORE_SIM_ORACLES_LIVENESS_PROMPTNESS_OBSERVER_H_
 
@@ -10,15 +11,15 @@
 #include <set>
 #include <vector>
 
+#include "sim/oracles/liveness/pressure.h"
 #include "sim/oracles/liveness/promptness.h"
-#include "sim/oracles/subject.h"
 
 namespace metastore::sim {
 
 class PromptnessObserver {
  public:
-  PromptnessObserver(const Subject& subject, PromptnessOracle& promptness)
-      : subject_(subject), promptness_(promptness) {}
+  PromptnessObserver(const Subject& subject, const Pressure& pressure, PromptnessOracle& promptness)
+      : subject_(subject), pressure_(pressure), promptness_(promptness) {}
 
   void on_booted() { run_ = {}; }
   void on_input(const Input& input);
@@ -28,8 +29,9 @@ class PromptnessObserver {
   /// The last moment at which the member was paused, fetched a value, checked a password, installed a snapshot, or had
   /// work left for a lagging task.
   Instant busy_at() const;
-  /// The last moment at which it had a cause to send nothing on a stream, or for a unary call.
-  Instant stream_excused_at() const;
+  /// The last moment at which it had a cause to send nothing on an open stream, on a new one, or for a unary call.
+  Instant stream_excused_at() const { return std::max(busy_at(), pressure_.short_at()); }
+  Instant request_excused_at() const { return std::max(stream_excused_at(), pressure_.unread_requests_at()); }
   Instant call_excused_at() const;
   const mvcc::Store& store() const { return subject_.replica().store(); }
 
@@ -44,9 +46,7 @@ class PromptnessObserver {
     LogIndex committed;
     Term applied_term;
     Instant worked_at;
-    Instant held_at;        ///< When `calls` last had a call.
-    Instant short_at;       ///< When is_short last held.
-    bool is_short = false;  ///< Slow clients hold the memory for responses.
+    Instant held_at;  ///< When `calls` last had a call.
   };
 
   void on_request(const ClientRequest& request);
@@ -63,6 +63,7 @@ class PromptnessObserver {
   bool is_installing() const { return run_.applied < subject_.replica().raft().compacted_index(); }
 
   const Subject& subject_;
+  const Pressure& pressure_;
   PromptnessOracle& promptness_;
   Run run_;
   std::uint64_t installs_beside_reads_ = 0;

@@ -14,6 +14,11 @@ void ServiceObserver::on_input(const Input& input) {
   if (const auto* fetched = get_if<Fetched>(&input.event)) {
     if (now - fetching_.extract(fetched->id).mapped() > slow_write(subject_.plan)) service_.on_delay(now);
   }
+  if (const auto* envelope = get_if<Envelope>(&input.event)) {
+    const auto* reply = get_if<raft::AppendReply>(&envelope->message);
+    if (reply != nullptr && reply->accepted && reply->match_index >= subject_.replica().raft().floor_index())
+      offered_.erase(envelope->from);
+  }
   if (const auto* connected = get_if<PeerConnected>(&input.event)) service_.on_connection(now, connected->peer);
   if (const auto* refused = get_if<PeerUnreachable>(&input.event)) {
     service_.on_connection(now, refused->peer);
@@ -40,7 +45,9 @@ void ServiceObserver::on_turn(const ReplicaStatus& status, const Effects& effect
     if (std::any_of(write.append.begin(), write.append.end(), is_change)) service_.on_delay(now);
   }
   for (const mvcc::Fetch& fetch : effects.fetches) fetching_[fetch.id] = now;
+  if (!status.is_leader) offered_.clear();
   for (const Envelope& envelope : effects.messages) {
+    if (holds_alternative<raft::SnapshotOffer>(envelope.message)) offered_.insert(envelope.to);
     const auto* vote = get_if<raft::VoteReply>(&envelope.message);
     // The candidate tries again after an election timeout.
     if (vote != nullptr && !vote->granted && may_refuse(*vote, status, envelope.to)) service_.on_delay(now);
@@ -80,6 +87,7 @@ void ServiceObserver::on_stopping(bool has_power) {
   }
   unwritten_.clear();
   fetching_.clear();
+  offered_.clear();
   is_installing_ = serves_ = has_resigned_ = false;
 }
 
@@ -92,8 +100,8 @@ RunningMember ServiceObserver::running_member() const {
   const std::vector<raft::PeerStatus> peers = subject_.replica().peers();
   // A peer that needs a snapshot acknowledges no entries until it has installed it. If a successor has acknowledged no
   // entry of this term, those sent to it may be lost. They are sent again after an election timeout.
-  const bool is_waiting = std::any_of(peers.begin(), peers.end(), [&raft](const raft::PeerStatus& peer) {
-    if (peer.is_snapshotted) return true;
+  const bool is_waiting = std::any_of(peers.begin(), peers.end(), [&](const raft::PeerStatus& peer) {
+    if (offered_.contains(peer.id) || raft_oracles_.durable_logs.end_of(peer.id) < raft.floor_index()) return true;
     return peer.id == raft.transferee() &&
            (peer.match_index < raft.compacted_index() || raft.mark_at(peer.match_index).term < raft.term());
   });
@@ -109,8 +117,9 @@ RunningMember ServiceObserver::running_member() const {
   member.voters = raft.conf_state().voters;
   member.applied_index = subject_.replica().status().applied_index;
   member.last_index = raft.last_index();
-  member.is_settled =
-      !has_just_connected && counts.messages_overflowed == overflowed_ && !subject_.replica().is_memory_full();
+  // A learner acknowledges no entries while its memory is full.
+  const bool may_hold_back = pressure_.may_be_full() && std::ranges::count(member.voters, subject_.id) == 0;
+  member.is_settled = !has_just_connected && counts.messages_overflowed == overflowed_ && !may_hold_back;
   for (const raft::PeerStatus& peer : peers) member.followers.insert(peer.id);
   member.probes = std::ranges::any_of(peers, &raft::PeerStatus::is_probed);
   return member;

@@ -7,18 +7,19 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <set>
 #include <utility>
 
+#include "sim/oracles/liveness/pressure.h"
 #include "sim/oracles/liveness/service.h"
 #include "sim/oracles/raft/raft_oracles.h"
-#include "sim/oracles/subject.h"
 
 namespace metastore::sim {
 
 class ServiceObserver {
  public:
-  ServiceObserver(const Subject& subject, ServiceOracle& service, RaftOracles& raft_oracles)
-      : subject_(subject), service_(service), raft_oracles_(raft_oracles) {}
+  ServiceObserver(const Subject& subject, const Pressure& pressure, ServiceOracle& service, RaftOracles& raft_oracles)
+      : subject_(subject), pressure_(pressure), service_(service), raft_oracles_(raft_oracles) {}
 
   void on_input(const Input& input);
   void on_turn(const ReplicaStatus& status, const Effects& effects);
@@ -38,18 +39,20 @@ class ServiceObserver {
   void see_followers_catch_up(const ReplicaStatus& status);
 
   const Subject& subject_;
+  const Pressure& pressure_;
   ServiceOracle& service_;
   RaftOracles& raft_oracles_;
   /// Log writes that are not durable yet, with their start times.
   std::deque<std::pair<LogWriteId, Instant>> unwritten_;
   LogWriteId vote_write_;                      ///< The last one with a vote, while no leader was known.
   std::map<std::uint64_t, Instant> fetching_;  ///< When each fetch under way began.
-  std::uint64_t overflowed_ = 0;               ///< Messages to peers that were dropped because a queue was full.
-  std::uint64_t connections_ = 0;              ///< To peers, as often as one was made.
-  bool is_installing_ = false;                 ///< Its log starts at the mark of a snapshot that is not installed yet.
-  MemberId leader_;                            ///< That it followed at its last turn.
-  bool serves_ = false;                        ///< is_serving(), at its last turn.
-  bool has_resigned_ = false;                  ///< It served as leader, and gave that up for another member.
+  std::set<MemberId> offered_;      ///< Peers that have accepted no entries since they were offered a snapshot.
+  std::uint64_t overflowed_ = 0;    ///< Messages to peers that were dropped because a queue was full.
+  std::uint64_t connections_ = 0;   ///< To peers, as often as one was made.
+  bool is_installing_ = false;      ///< Its log starts at the mark of a snapshot that is not installed yet.
+  MemberId leader_;                 ///< That it followed at its last turn.
+  bool serves_ = false;             ///< is_serving(), at its last turn.
+  bool has_resigned_ = false;       ///< It served as leader, and gave that up for another member.
   std::pair<Term, bool> unserved_;  ///< The last term that it led without serving, and whether it was handing over.
   LogIndex last_before_;            ///< The end of its log when that began.
   std::uint64_t caught_up_ = 0;     ///< The followers' match indexes up to that end, added up.

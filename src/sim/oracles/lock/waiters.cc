@@ -84,7 +84,7 @@ bool WaiterOracle::is_free(const LockCall& call) const {
 }
 
 void WaiterOracle::on_turn(const Effects& effects) {
-  const bool is_backed_up = subject_.replica().calls().scheduler.is_short_of_memory();
+  const bool is_backed_up = pressure_.is_short();
   if (std::exchange(is_backed_up_, is_backed_up) != is_backed_up) on_resumed();
   const Instant now = subject_.world.now();
   for (const StreamEnd& end : effects.stream_ends) on_watch_ended(end.id);

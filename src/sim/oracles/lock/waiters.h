@@ -16,13 +16,13 @@
 
 #include "core/replica/boundary/effects.h"
 #include "core/replica/boundary/input.h"
-#include "sim/oracles/subject.h"
+#include "sim/oracles/liveness/pressure.h"
 
 namespace metastore::sim {
 
 class WaiterOracle {
  public:
-  explicit WaiterOracle(const Subject& subject) : subject_(subject) {}
+  WaiterOracle(const Subject& subject, const Pressure& pressure) : subject_(subject), pressure_(pressure) {}
 
   void on_booted();
   void on_input(const Input& input);
@@ -45,6 +45,7 @@ class WaiterOracle {
   void on_step(const ClientRequest& request);
 
   const Subject& subject_;
+  const Pressure& pressure_;
   std::size_t calls_seen_ = 0;
   std::vector<Waiter> waiters_;
   /// The watch streams of the services, each with its waiter's key. That is the second key that it watches.

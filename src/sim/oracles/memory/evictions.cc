@@ -43,22 +43,10 @@ bool EvictionOracle::has_lost_streams(const Holder& holder) {
 }
 
 bool EvictionOracle::was_needed(api::Pool pool) const {
-  // The last victim has freed at most the largest of the stalled clients' parts.
-  std::uint64_t last_bytes = 0;
-  std::uint64_t others_bytes = 0;
-  for (const auto& [number, other] : holders_) {
-    last_bytes = std::max(last_bytes, other.freed_bytes[pool]);
-    if (!other.stall) others_bytes += other.freed_bytes[pool];
-  }
-  PoolLevel before = subject_.member->gateway().budget().level(pool);
-  before.held += last_bytes + others_bytes;
-  // A connection waits if it holds more than is left.
-  return before.is_short() ||
-         std::ranges::any_of(holders_,
-                             [&](const auto& other) {
-                               return other.second.waits[pool] || other.second.bytes[pool] >= before.room_below_mark();
-                             }) ||
-         subject_.member->gateway().budget().has_waiting(pool);
+  // A connection waits if it holds more than is left below the mark, and then the pool is at least three eighths full.
+  std::uint64_t bytes = 0;
+  for (const auto& [number, holder] : holders_) bytes += holder.bytes[pool];
+  return std::max(bytes, subject_.member->gateway().budget().bytes(pool)) >= subject_.pool_bytes_min() * 3 / 8;
 }
 
 void EvictionOracle::check_victim(const Holder& victim) {
@@ -85,7 +73,6 @@ void EvictionOracle::update(Holder& holder, api::ClientConnection& connection) c
   const bool is_busy = holder.stall == Stall::some_streams;
   for (const api::Pool pool : api::transit_pools) {
     const std::uint64_t bytes = holder.bytes[pool] = connection.account().bytes(pool);
-    holder.waits[pool] = connection.account().waits_for(pool);
     if (is_busy && pool != api::Pool::answers) continue;
     std::uint64_t& steady = holder.steady_bytes[pool];
     if (bytes <= steady && bytes + (is_busy ? passing_bytes : 0) >= steady && !connection.is_parked) continue;

@@ -42,14 +42,13 @@ class EvictionOracle {
     api::PerPool<std::uint64_t> bytes = {};
     api::PerPool<std::uint64_t> steady_bytes = {};  ///< Its peak, since `changed_at`.
     api::PerPool<std::uint64_t> freed_bytes = {};   ///< By the last event.
-    api::PerPool<bool> waits = {};
     bool is_gone = false;
   };
 
   /// The least that the member must count as stalled by now.
   std::uint64_t stalled_bytes(const Holder& holder, api::Pool pool, Duration margin) const;
   static bool has_lost_streams(const Holder& holder);
-  /// Whether the eviction has served this pool.
+  /// Whether this pool was so full that an eviction can have served another call.
   bool was_needed(api::Pool pool) const;
   void check_victim(const Holder& victim);
   void check_survivors();

@@ -35,6 +35,8 @@ class DurableLogs {
 
   /// The log as the member has issued it, durable or not.
   const LogOutline& log_of(MemberId member) const { return disks_.at(member).log; }
+  /// 0 if the member has never run.
+  LogIndex end_of(MemberId member) const { return disks_.contains(member) ? log_of(member).last() : LogIndex(); }
   /// Whether this entry, or a checkpoint that covers it, is durable at this member.
   bool holds(MemberId member, LogIndex index, Term term) const;
   bool holds_all_committed(MemberId member) const { return holds(member, committed_, committed_term_); }

@@ -85,9 +85,10 @@ void MemberOracles::on_booted(const MemberSettings& settings, std::uint64_t boot
   if (subject_.plan.origin == nullptr) {
     leadership_.emplace(LeadershipOracle::Terms{subject_.id, settings.heartbeat_interval, settings.election_timeout,
                                                 subject_.plan.disk.work_min});
-    excuses_.emplace(subject_, oracles_.causes());
+    excuses_.emplace(subject_, pressure_, oracles_.causes());
     committed_at_boot_ = oracles_.raft().commits.committed();
   }
+  pressure_.on_booted();
   promptness_.on_booted();
   leases_.on_booted();
   check_twin(twin_.on_boot(subject_.replica(), {wall_now(), subject_.loop->now()}));
@@ -108,6 +109,7 @@ void MemberOracles::on_input(const Input& input, BytesView encoded) {
   check_twin(twin_.on_input(input, encoded));
   if (subject_.plan.is_sequential) return;
   if (subject_.plan.has_users()) oracles_.access().on_input(subject_.machine, input, subject_.replica());
+  pressure_.on_input(input);
   refusals_->on_input(input);
   raft_.on_input(input);
   leases_.on_input(input);
@@ -169,6 +171,7 @@ void MemberOracles::on_turn(const ReplicaStatus& status, const Effects& effects)
   if (subject_.plan.is_sequential) return check_as_replay(effects);
   const Instant now = subject_.world.now();
   const Replica& replica = subject_.replica();
+  pressure_.on_turn(effects);
   check_ends(effects);
   check_replies(effects);
   // etcd's files lack a part of the state. A converted member takes that from its leader.
@@ -286,7 +289,8 @@ void MemberOracles::check_replies(const Effects& effects) {
 void MemberOracles::check_refusals(const ReplicaStatus& status, const Effects& effects) {
   using enum History::Spell;
   const Instant now = subject_.world.now();
-  if (std::string wrong = refusals_->on_turn(status, effects); !wrong.empty())
+  const RefusalOracle::Causes causes = {pressure_.may_be_full(2), pressure_.may_lack_store()};
+  if (std::string wrong = refusals_->on_turn(status, effects, causes); !wrong.empty())
     oracles_.fail({Oracle::no_needless_refusal, now, std::move(wrong)});
   overloaded_turns_ += refusals_->is_overloaded();
   subject_.history.set(learner, subject_.machine, status.is_learner, now);

@@ -78,15 +78,16 @@ class MemberOracles {
 
   const Subject& subject_;
   Oracles& oracles_;
+  Pressure pressure_{subject_};
   RaftObserver raft_{subject_, oracles_.raft()};
   LeaseObserver leases_{subject_, oracles_.lease_log(), oracles_.access()};
-  ServiceObserver service_{subject_, oracles_.service(), oracles_.raft()};
-  WholeResponseOracle answers_{subject_};
-  PromptnessObserver promptness_{subject_, oracles_.promptness()};
+  ServiceObserver service_{subject_, pressure_, oracles_.service(), oracles_.raft()};
+  WholeResponseOracle answers_{subject_, pressure_};
+  PromptnessObserver promptness_{subject_, pressure_, oracles_.promptness()};
   MemoryOracles memory_{subject_};
   QuotaOracle quotas_{subject_};
   LimitDutyOracle limits_{subject_};
-  WaiterOracle waiters_{subject_};
+  WaiterOracle waiters_{subject_, pressure_};
   TransferOracle handover_{subject_};
   LateRenewalOracle late_renewals_{subject_};
   DefragmentOracle defragments_{subject_};

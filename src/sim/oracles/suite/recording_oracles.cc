@@ -109,7 +109,8 @@ std::optional<Finding> RecordingOracles::check_calls(std::span<const Input> inpu
     const Open& call = open_[request->id] = {std::min(request->deadline, timeout), request->deadline};
     due_.emplace(call.due, request->id);
   }
-  if (std::string wrong = refusals_.on_turn(status, effects); !wrong.empty())
+  if (std::string wrong = refusals_.on_turn(status, effects, {replica_.is_memory_full(), !replica_.has_store()});
+      !wrong.empty())
     return Finding{Oracle::no_needless_refusal, "", wrong};
   for (const explain::Dialogue::Line& line : dialogue_.lines()) {
     if (line.kind != explain::Dialogue::Line::Kind::answered && line.kind != explain::Dialogue::Line::Kind::left)
