@@ -94,6 +94,8 @@ void ClientConnection::check(Recount& recount) const {
   bytes[Pool::answers] = copied_bytes_ + queues_.unsent_bytes();
   recount.socket_bytes += queues_.unsent_bytes() + queues_.unread_bytes();
   account_.check(recount, bytes);
+  if (is_idle() && !is_gone_ && !is_closing_)
+    recount.compare("a connection without calls", account_.bytes(Pool::connections), bytes[Pool::connections]);
 }
 
 void ClientConnection::flush_soon() { gateway_.flush_soon(*this); }

@@ -41,7 +41,7 @@ if part != 'threads'
     'transport/http2_variety.cc', 'transport/http_forms.cc', 'transport/sent_calls.cc', 'transport/wire.cc',
     'oracles/archive/archive_disk.cc', 'oracles/archive/archives.cc', 'oracles/archive/restored_cluster.cc',
     'oracles/auth/access.cc', 'oracles/calls/quotas.cc', 'oracles/calls/refusals.cc',
-    'oracles/calls/whole_responses.cc', 'oracles/liveness/pressure.cc',
+    'oracles/calls/whole_responses.cc', 'oracles/liveness/pressure.cc', 'oracles/cost/cost.cc',
     'oracles/calls/limit_duties.cc', 'oracles/memory/evictions.cc',
     'oracles/lease/lease_observer.cc', 'oracles/liveness/excuses.cc', 'oracles/liveness/promptness_observer.cc',
     'oracles/liveness/service_observer.cc', 'oracles/raft/leadership.cc', 'oracles/liveness/false_alarms.cc',

@@ -66,7 +66,7 @@ LAYERS = {
     "sim": ["world", "history", "plan", "transport", "oracles", "page", "cluster", "clients", "faults", "run", "crowd",
             "tools", "shrink"],
     "sim/oracles": [".", "models", "raft", "membership", "storage", "liveness", "calls", "auth", "kv", "watch", "lease",
-                    "lock", "memory", "archive", "suite"],
+                    "lock", "memory", "cost", "archive", "suite"],
     "api": ["accounting", "grpc", "calls", "locks", "http", "json", "keys", "console", "routes", "http2", ".",
             "testing"],
     "core/host": ["port", "."],

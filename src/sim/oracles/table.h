@@ -104,13 +104,17 @@ namespace metastore::sim {
   X(stays_in_budget, "memory/stays-in-budget", "memory", \
     "In each turn, the charged bytes cover the store and stay within the memory limit.") \
   X(no_leak, "memory/no-leak", "pools", \
-    "The gateway counts exactly the bytes that it holds. Once all clients have left, nothing is held for them.") \
+    "The gateway counts exactly the bytes that it holds. A connection without calls holds only its fixed charge. " \
+    "Once all clients have left, nothing is held for them.") \
   X(waits_for_credit, "memory/waits-for-credit", "credit", \
     "No part of a list or a backup, and no large previous value, is produced while there is no room for it.") \
   X(fair_share, "memory/fair-share", "fairness", \
     "While a connection waits for a grant, no other connection gets more than 20.") \
   X(evicts_stalled_clients, "memory/evicts-stalled-clients", "evictions", \
     "Stalled clients are evicted only when memory is short, and then in time, until they hold at most a quarter.") \
+  X(in_proportion, "cost/in-proportion", "cost", \
+    "Checkpoints and syncs are as few and as small as their causes explain. In calm times, so are Raft's messages, " \
+    "its read rounds and its repeated entries.") \
   X(backup_restores, "archive/backup-restores", "backup", \
     "A complete backup has all that its member had applied, and a cluster restored from it has exactly that state.") \
   X(exact_export, "archive/exact-export", "archive", \

@@ -82,6 +82,8 @@ class FilesSim::Handle final : public port::File {
       return refused("write", path_, device_is_full);
     }
     inode_->image.write_at(offset, joined);
+    has_log_records_ |=
+        path_.starts_with("member/wal/") && joined.substr(0, 64).find_first_not_of('\0') != std::string::npos;
     if (files_.ends_powerless()) return refused("write", path_, power_is_off);
     return Done{};
   }
@@ -92,6 +94,7 @@ class FilesSim::Handle final : public port::File {
       return refused("sync", path_, device_failed);
     }
     inode_->image.sync();
+    files_.log_syncs_ += std::exchange(has_log_records_, false);
     return Done{};
   }
   StorageStatus truncate(std::uint64_t size) override {
@@ -115,6 +118,7 @@ class FilesSim::Handle final : public port::File {
   Inode* inode_;
   std::string path_;
   bool is_writable_;
+  bool has_log_records_ = false;  ///< Since the last sync.
   std::uint64_t cycle_;
 };
 

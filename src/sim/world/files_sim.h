@@ -55,6 +55,8 @@ class FilesSim final : public port::Files {
 
   /// The number of calls of Files and File so far, including reads. The k-th call makes operations() equal to k.
   std::uint64_t operations() const { return operations_; }
+  /// The calls among them that synced records of the log, and not only zeros.
+  std::uint64_t log_syncs() const { return log_syncs_; }
   /// Cuts the power during the call that makes operations() equal to `operation`. That call may be done in part. It and
   /// all later calls return a StorageError until power_on(). 0 cancels the order.
   void power_off_at(std::uint64_t operation) {
@@ -140,6 +142,7 @@ class FilesSim final : public port::Files {
   std::map<InodeId, std::unique_ptr<Inode>> inodes_;  ///< 0 is the data directory.
   InodeId next_inode_ = 0;
   std::uint64_t operations_ = 0;
+  std::uint64_t log_syncs_ = 0;
   std::uint64_t power_off_at_ = 0;
   bool ends_process_alone_ = false;
   std::uint64_t syncs_until_kill_ = 0;

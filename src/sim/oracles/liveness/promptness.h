@@ -50,7 +50,11 @@ class PromptnessOracle {
   /// A follower has rejected entries.
   void on_rejected(Instant now);
 
-  /// Whether check() has anything to do. `disturbed_at`: the last fault or delay of the cluster.
+  /// Whether the cluster has recovered from all faults. `disturbed_at`: its last fault or delay.
+  bool is_calm(Instant now, Instant disturbed_at) const {
+    return now > std::max(settled_at_, disturbed_at + terms_.recovery());
+  }
+  /// Whether check() has anything to do.
   bool is_due(Instant now, Instant disturbed_at);
   /// Requires: is_due().
   std::optional<Violation> check(Instant now, const std::vector<RunningMember>& running);

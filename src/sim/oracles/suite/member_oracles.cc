@@ -100,6 +100,7 @@ void MemberOracles::on_booted(const MemberSettings& settings, std::uint64_t boot
   handover_.on_booted();
   late_renewals_.on_booted();
   defragments_.on_booted();
+  cost_.on_booted();
   if (!subject_.plan.is_sequential) subject_.replica().check_invariants();
   raft_.on_booted();
   oracles_.service().on_started(subject_.world.now(), subject_.id);
@@ -122,6 +123,7 @@ void MemberOracles::on_input(const Input& input, BytesView encoded) {
   handover_.on_input(input);
   late_renewals_.on_input(input);
   defragments_.on_input(input);
+  cost_.on_input(input);
   promptness_.on_input(input);
   false_alarms_.on_input(input);
   if (leadership_) leadership_->on_input(input, allegiance());
@@ -205,6 +207,7 @@ void MemberOracles::on_turn(const ReplicaStatus& status, const Effects& effects)
   leases_.on_turn(status, effects);
   service_.on_turn(status, effects);
   raft_.on_turn_over(status, effects);
+  cost_.on_turn(status, effects, oracles_.promptness().is_calm(now, oracles_.service().disturbed_at()));
   announce_compactions(effects);
   for (const LogLine& line : effects.log_lines) {
     if (line.message == "sending database snapshot to client")
@@ -446,6 +449,7 @@ void MemberOracles::count(Counts& counts) const {
   handover_.count(counts);
   late_renewals_.count(counts);
   defragments_.count(counts);
+  cost_.count(counts);
   counts.add("judged: refusals, turns that reached a limit", overloaded_turns_);
   counts.add("mark: turns that ended within an entry", half_applied_);
   counts.add("judged: leaderless, streams refused", leaderless_.refused());

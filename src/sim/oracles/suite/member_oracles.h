@@ -15,6 +15,7 @@
 #include "sim/oracles/calls/refusals.h"
 #include "sim/oracles/calls/streams.h"
 #include "sim/oracles/calls/whole_responses.h"
+#include "sim/oracles/cost/cost.h"
 #include "sim/oracles/lease/late_renewals.h"
 #include "sim/oracles/lease/lease_observer.h"
 #include "sim/oracles/liveness/false_alarms.h"
@@ -91,6 +92,7 @@ class MemberOracles {
   TransferOracle handover_{subject_};
   LateRenewalOracle late_renewals_{subject_};
   DefragmentOracle defragments_{subject_};
+  CostOracle cost_{subject_};
   Twin twin_{Prng(subject_.plan.seed, "twin"),
              !subject_.plan.is_sequential && subject_.machine == 1 + subject_.plan.seed % subject_.plan.members,
              oracles_.recordings(), subject_.machine, !subject_.plan.is_sequential};
