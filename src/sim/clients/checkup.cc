@@ -53,7 +53,7 @@ void Checkup::choose_member() {
   std::vector<std::uint64_t> voters;
   for (const std::uint64_t number : draw_order(stage_.plan, prng_)) {
     const Machine& machine = *machines_[number - 1];
-    if (!machine.is_admitted()) continue;
+    if (!machine.is_admitted() || machine.is_full_learner()) continue;
     if (machine.is_down() || !machine.is_ready() || machine.status().leader != leader.id()) return;
     if (machine.replica().members().is_provisional() || machine.replica().health().sends_clients_away()) return;
     // Under a tiny append window, a follower needs minutes to gain on the lease checkpoints. Its reads would time out.
@@ -72,9 +72,12 @@ bool Checkup::applies(std::string_view section) {
   const Plan& plan = stage_.plan;
   if (is_leader_changing_) return false;
   const ReplicaStatus status = member().status();
-  const auto has_memory = [](const auto& machine) {
-    return machine->is_down() ||
-           !machine->replica().is_memory_full(3 * checkup_bytes + machine->replica().memory().kept_max() / 10);
+  const auto has_memory = [&](const auto& machine) {
+    if (machine->is_down()) return true;
+    // An alarm ends by itself only when a tenth is free.
+    const Memory& memory = machine->replica().memory();
+    return memory.kept() + 3 * checkup_bytes + (section == "[healing]" ? memory.kept_max() / 10 : 0) <=
+           memory.kept_max();
   };
   const auto fits = [&](std::uint64_t bytes) {
     if (!std::ranges::all_of(machines_, has_memory)) return false;

@@ -94,10 +94,8 @@ void StallingClients::act() {
 
 void StallingClients::begin_group() {
   member_ = 1 + prng_.below(machines_.size());
-  // The oracle knows only the budget of clients_bytes_max. Lists need some keys.
-  if (machine().serving() == nullptr || machine().replica().config().limits.memory_bytes_max < no_bound ||
-      machine().status().revision < Revision(8))
-    return;
+  // Lists need some keys.
+  if (machine().serving() == nullptr || machine().status().revision < Revision(8)) return;
   ++groups_;
   oracle_.emplace(machine().subject());
   member_steady_since_ = machine().steady_since();

@@ -353,9 +353,12 @@ void Machine::log(const std::vector<LogLine>& lines) {
     const bool may_seem_stalled =
         std::cmp_greater_equal((around_.plan.network.delay_max * 8).milliseconds() + 5,
                                std::min<std::uint64_t>(around_.plan.limits.client_stall_ms, 100));
-    const bool may_evict = (limit_of(line) == &Limits::clients_bytes_max && may_seem_stalled) ||
-                           limit_of(line) == &Limits::memory_bytes_max;
-    if (may_evict && !is_down() && subject_.has_small_budget()) transport_.expect_breaks();
+    // A flood of calls can overflow a small memory, and the member then closes the largest connections.
+    const bool is_flooded = !is_down() && transport_.unlisted_bytes_max() >= subject_.pool_bytes_min();
+    if (const Limit limit = is_down() ? nullptr : limit_of(line);
+        (limit == &Limits::memory_bytes_max && (may_seem_stalled || is_flooded) && subject_.has_small_budget()) ||
+        (may_seem_stalled && (limit == &Limits::clients_bytes_max || limit == &Limits::backups_max)))
+      transport_.expect_breaks();
     if (line.message == "the scrub found that a restart may fail" && !disks_.is_damaged() && disks_.is_working())
       around_.oracles.fail({Oracle::boots_or_refuses, around_.world.now(), explain::line_text(line)});
     if (line.message == recorder::base_copied) {

@@ -377,6 +377,16 @@ void draw_sockets(Plan& plan) {
   if (prng.chance(3, 4)) plan.http2_variety_percent = static_cast<std::uint32_t>(prng.between(5, 50));
 }
 
+/// Real members have both sockets and a memory limit.
+void draw_deployment(Plan& plan) {
+  Prng prng(plan.seed, "plan deployment");
+  const bool has_own_limits = plan.limits.memory_bytes_max < no_bound || plan.ends_with_sickness;
+  if (has_own_limits || plan.value_bytes_max > 12'000 || plan.adds_only_learners) return;
+  if (!prng.chance(plan.uses_sockets ? 60 : 19, 100)) return;
+  if (!plan.uses_sockets) draw_sockets(plan);
+  deploy(plan, prng);
+}
+
 /// A few clients must be able to fill the budget, and to stall within the time of the workload.
 void draw_stalling_clients(Plan& plan) {
   Prng prng(plan.seed, "plan stalling clients");
@@ -443,9 +453,10 @@ void slow_down_disks(Plan& plan, Prng& prng, bool keeps_lease_checkpoints) {
   plan.patience_min = plan.patience_min + disk.work_max * 4;
   plan.patience_max = plan.patience_max + disk.work_max * 4;
   // With tiny limits, each small step would need a sync of its own.
-  const std::uint64_t lease_checkpoint_ms = plan.limits.lease_checkpoint_ms;
-  plan.limits = {.log_entries_kept = plan.limits.log_entries_kept, .wal_segment_bytes = 262'144};
-  if (keeps_lease_checkpoints) plan.limits.lease_checkpoint_ms = lease_checkpoint_ms;
+  const Limits drawn = plan.limits;
+  plan.limits = {.log_entries_kept = drawn.log_entries_kept, .wal_segment_bytes = 262'144};
+  if (keeps_lease_checkpoints) plan.limits.lease_checkpoint_ms = drawn.lease_checkpoint_ms;
+  if (drawn.memory_bytes_max < no_bound) limit_memory(plan, drawn.memory_bytes_max);
 }
 
 void draw_prefix_quotas(Plan& plan) {
@@ -550,6 +561,7 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profi
   if (prng.chance(profile.short_log_percent, 100)) draw_short_log(plan);
   if (members == 0) draw_only_learners(plan);
   profile.shape(plan, prng);
+  draw_deployment(plan);
   draw_moves(plan);
   draw_slow_connects(plan);
   draw_root_password(plan);
@@ -596,6 +608,7 @@ Plan without_faults(Plan plan) {
   plan.ends_with_scrub = plan.ends_with_second_cluster = plan.ends_with_corruption = plan.ends_with_sickness = false;
   const std::uint64_t segment_bytes = plan.limits.wal_segment_bytes;
   plan.limits = Limits();
+  plan.gap_bytes = 0;
   plan.quota_bytes = -1;
   plan.makes_room = false;
   plan.tuning.prefix_keys = plan.tuning.prefix_bytes = 0;

@@ -171,6 +171,7 @@ struct Plan {
   std::int64_t ttl_seconds_max = 0;  ///< For most leases. Some are granted for much longer than a run lasts.
 
   Limits limits;
+  std::uint64_t gap_bytes = 0;    ///< The host reports so much of the store's memory as free blocks between records.
   std::int64_t quota_bytes = -1;  ///< Negative: none.
   bool makes_room = false;  ///< Clients that get the error "no space" delete, compact, defragment and disarm the alarm.
   std::uint32_t traffic_percent = 0;  ///< Requests that follow the pattern of Kubernetes (traffic.h).

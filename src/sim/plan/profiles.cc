@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/assert.h"
+#include "core/base/memory.h"
 #include "sim/plan/draw_scaled.h"
 
 namespace metastore::sim {
@@ -118,23 +119,11 @@ void shape_small_memory(Plan& plan, Prng& prng) {
   plan.retention_revisions = 0;
   plan.quota_bytes = default_quota_bytes;
   plan.makes_room = prng.chance(1, 2);
-  plan.reconfigure_percent = 0;
   plan.lock_clients = 0;
   plan.traffic_percent = 0;
-  plan.writes_on = false;
   // Their watchers fit into the reserve.
   plan.watchers = std::min<std::uint64_t>(plan.watchers, 1);
-  Limits& limits = plan.limits;
-  limits.memory_bytes_max = draw_scaled(prng, 100'000, 400'000);
-  for (const Limit queue :
-       {&Limits::checkpoint_bytes, &Limits::append_window_bytes_max, &Limits::append_message_bytes_max,
-        &Limits::log_bytes_max, &Limits::request_bytes_max, &Limits::snapshot_part_bytes,
-        &Limits::snapshot_window_bytes, &Limits::range_bytes_a_step, &Limits::watch_response_bytes})
-    limits.*queue = std::min(limits.*queue, limits.memory_bytes_max / 32);
-  limits.peer_bulk_bytes_max = limits.peer_urgent_bytes_max = limits.memory_bytes_max / 16;
-  // A full member has no cache. With one fetch for each value, no list would end in time.
-  limits.fetch_bytes += 2'000;
-  limits.range_keys_a_step += 32;
+  limit_memory(plan, draw_scaled(prng, 100'000, 400'000));
   plan.tuning.trace_bytes = 0;
 }
 
@@ -267,6 +256,40 @@ const Profile& draw_profile(std::uint64_t seed) {
     percent -= profile.percent;
   }
   UNREACHABLE();
+}
+
+void limit_memory(Plan& plan, std::uint64_t bytes) {
+  Limits& limits = plan.limits;
+  limits.memory_bytes_max = bytes;
+  for (const Limit queue :
+       {&Limits::checkpoint_bytes, &Limits::append_window_bytes_max, &Limits::append_message_bytes_max,
+        &Limits::log_bytes_max, &Limits::request_bytes_max, &Limits::snapshot_part_bytes,
+        &Limits::snapshot_window_bytes, &Limits::range_bytes_a_step, &Limits::watch_response_bytes})
+    limits.*queue = std::min(limits.*queue, bytes / 32);
+  limits.peer_bulk_bytes_max = limits.peer_urgent_bytes_max = bytes / 16;
+  // A full member has no cache. With one fetch for each value, no list would end in time.
+  limits.fetch_bytes += 2'000;
+  limits.range_keys_a_step += 32;
+  if (plan.quota_bytes < 0) plan.quota_bytes = default_quota_bytes;
+  // Other settings would have queues of any size.
+  plan.reconfigure_percent = 0;
+  // A full member refuses the steady writes.
+  plan.writes_on = false;
+}
+
+void deploy(Plan& plan, Prng& prng) {
+  plan.value_bytes_max = std::min<std::uint64_t>(plan.value_bytes_max, 1'000);
+  plan.calls_a_connection = std::max<std::uint64_t>(plan.calls_a_connection, 8);
+  if (plan.http1_percent > 0) plan.clients = std::min<std::uint64_t>(plan.clients, 12);
+  // A full member has a tenth of its limit for connections. Only a burst may exceed that, or the final phase could not
+  // end.
+  const std::uint64_t lines = plan.http1_percent > 0 ? plan.clients : 0;
+  const std::uint64_t connections = 20 + lines + plan.clients / plan.calls_a_connection + plan.watchers +
+                                    plan.lease_clients + 4 * plan.lock_clients + plan.users;
+  limit_memory(plan, connections * 250'000);
+  // No workload could fill such a limit, so most of the store's room is taken from the start.
+  plan.gap_bytes = Memory(plan.limits).kept_max() - draw_scaled(prng, 8'000, 200'000);
+  plan.makes_room = prng.chance(3, 4);
 }
 
 const Profile* find_profile(std::string_view name) {

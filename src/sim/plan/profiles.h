@@ -34,6 +34,11 @@ const Profile& draw_profile(std::uint64_t seed);
 /// Null if there is none.
 const Profile* find_profile(std::string_view name);
 
+/// The member's queues shrink with its memory, as they do in production.
+void limit_memory(Plan& plan, std::uint64_t bytes);
+/// Gives a plan with sockets small values, and a memory limit that its store can reach.
+void deploy(Plan& plan, Prng& prng);
+
 }  // namespace metastore::sim
 
 #endif  // METASTORE_SIM_PLAN_PROFILES_H_

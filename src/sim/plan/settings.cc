@@ -130,6 +130,7 @@ void visit_cluster_and_clients(AnyPlan& plan, Field&& field) {
   field("checkpoint_interval", "between two checkpoints", plan.checkpoint_interval);
   field("watch_progress_interval", "between two periodic progress notifications", plan.watch_progress_interval);
   visit_tuning(plan.tuning, field);
+  field("gap_bytes", "memory of the store that holds no records; it brings a memory limit closer", plan.gap_bytes);
   field("quota_bytes", "`--quota-backend-bytes`; negative: no quota", plan.quota_bytes);
   field("makes_room", "clients free space and disarm the alarm when the quota is used up", plan.makes_room);
   field("traffic_percent", "requests that follow the pattern of Kubernetes", plan.traffic_percent);

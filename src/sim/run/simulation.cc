@@ -234,6 +234,7 @@ Counts Simulation::count() const {
     counts.add("mark: compactions by retention, of revisions", compactions);
   }
   counts.add(plan_.uses_sockets ? "transport: seeds with sockets" : "transport: seeds without sockets", 1);
+  if (plan_.gap_bytes > 0) counts.add("transport: seeds with sockets and a memory limit", 1);
   if (!plan_.profile.empty()) counts.add("profile: " + std::string(plan_.profile), 1);
   if (!has_several_machines) return counts;
 

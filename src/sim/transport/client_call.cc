@@ -73,6 +73,8 @@ void ClientCall::on_news() {
   const bool is_sent_away = http1_ != nullptr && transport_.was_away_since(began_);
   if (error() == "" && fault().empty() && !is_sent_away && !exchange_.may_break && !transport_.may_have_broken(began_))
     exchange_.fault = "the member closed the connection without a cause";
+  if (error().value_or("").starts_with(too_many_connections) && !transport_.may_refuse_connections())
+    exchange_.fault = "the member refused a connection, although it had memory for it";
   if (!is_unary()) return news_.run();
   World& world = transport_.world();
   if (is_over()) {

@@ -15,10 +15,16 @@
 namespace metastore::sim {
 namespace {
 
-/// Drops the connections that have ended. Null if all others are busy.
+/// Closes the connections that have ended. Like a library, it keeps only a few idle ones.
+template <typename Line>
+void close_needless(std::list<Line>& lines) {
+  int idle = 0;
+  lines.remove_if([&](const Line& line) { return line.calls() == 0 && (!line.is_usable() || ++idle > 4); });
+}
+
+/// Null if all connections are busy.
 template <typename Line>
 Line* find_room(std::list<Line>& lines, std::uint64_t calls_max) {
-  lines.remove_if([](const Line& line) { return !line.is_usable() && line.calls() == 0; });
   for (Line& line : lines) {
     if (line.is_usable() && line.calls() < calls_max) return &line;
   }
@@ -93,6 +99,7 @@ void ClientTransport::open(port::Inbox& inbox, const port::Loop& loop) {
   inbox_ = &inbox;
   loop_ = &loop;
   steady_since_ = world_.now();
+  if (plan_.gap_bytes > 0) post(MemoryCharged{Use::gaps, plan_.gap_bytes});
 }
 
 void ClientTransport::close() {
@@ -126,8 +133,17 @@ void ClientTransport::draw_measurements() {
   const std::uint64_t limit = plan_.limits.memory_bytes_max;
   if (limit >= memory_bytes_min || inbox_ == nullptr || !readers_.chance(1, 50)) return;
   // The limit stays above the planned one, and the charge within what the ledger leaves for it.
-  if (readers_.chance(1, 4)) return post(MemoryResized{limit + readers_.below(limit / 32)});
+  if (readers_.chance(1, 4))
+    return post(MemoryResized{limit + readers_.below(std::min<std::uint64_t>(limit / 32, 32'768))});
   post(MemoryCharged{Use::other, readers_.below(limit / 8)});
+}
+
+void ClientTransport::on_sent(const Exchange& exchange) {
+  sent_.on_sent(exchange, certificate_of(exchange.terms.user));
+  draw_measurements();
+  std::erase_if(submitted_, [](const auto& call) { return call->is_over(); });
+  for (auto& [certificate, lines] : http1_lines_) close_needless(lines);
+  for (auto& [certificate, lines] : http2_lines_) close_needless(lines);
 }
 
 void ClientTransport::stream(std::vector<Chunk> chunks, std::vector<StreamEnd> ends) {
@@ -178,9 +194,9 @@ RequestId ClientTransport::post_call(kv::Method method, Bytes message, const Cal
 }
 
 void ClientTransport::submit(kv::Method method, Bytes message, Duration patience, std::uint64_t user) {
-  const CallTerms terms{.patience = patience, .user = user};
+  // Over HTTP/1.1, a flood would take more connections than a small memory limit allows.
+  const CallTerms terms{.patience = patience, .user = user, .needs_grpc = plan_.gap_bytes > 0};
   if (network_ != nullptr) {
-    std::erase_if(submitted_, [](const auto& call) { return call->is_over(); });
     submitted_.push_back(std::make_unique<Submitted>(*this, method, message.view(), terms));
     return on_unlisted(submitted_.size() * api::open_call_bytes);
   }
@@ -224,6 +240,16 @@ CallTerms ClientTransport::with_token(CallTerms terms) const {
 const std::string& ClientTransport::certificate_of(std::uint64_t user) const {
   // A token overrides the certificate. So calls of different users share a connection, as they do behind a proxy.
   return credentials_[credentials_[user].token.empty() ? user : 0].common_name;
+}
+
+std::unique_ptr<port::Connection> ClientTransport::connect(std::uint64_t user) {
+  connections_max_ = std::max(connections_max_, network_->connections_open() + 1);
+  return network_->connect(port_, {certificate_of(user)});
+}
+
+bool ClientTransport::may_refuse_connections() const {
+  // Connections may always take a 16th of the limit. One takes less than 16 KiB.
+  return connections_max_ * 16'384 >= plan_.limits.memory_bytes_max / 16;
 }
 
 Http1Line& ClientTransport::http1_line(std::uint64_t user) {

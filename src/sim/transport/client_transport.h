@@ -83,9 +83,9 @@ class ClientTransport final : public port::ClientExecutor {
   bool draws_http1(const Exchange& exchange);
   /// Over sockets, a call carries its user's token, and a connection has its user's certificate.
   CallTerms with_token(CallTerms terms) const;
-  std::unique_ptr<port::Connection> connect(std::uint64_t user) {
-    return network_->connect(port_, {certificate_of(user)});
-  }
+  std::unique_ptr<port::Connection> connect(std::uint64_t user);
+  /// Whether the clients have had so many connections that those can fill their part of the memory limit.
+  bool may_refuse_connections() const;
   /// Unary calls use the oldest connection that has room for them.
   Http1Line& http1_line(std::uint64_t user);
   Http2Line& http2_line(std::uint64_t user);
@@ -94,7 +94,7 @@ class ClientTransport final : public port::ClientExecutor {
   /// Calls that are not in the history take so many bytes of the gateway's budget now.
   void on_unlisted(std::uint64_t bytes) { unlisted_bytes_max_ = std::max(unlisted_bytes_max_, bytes); }
   std::uint64_t unlisted_bytes_max() const { return unlisted_bytes_max_; }
-  void on_sent(const Exchange& exchange) { sent_.on_sent(exchange, certificate_of(exchange.terms.user)); }
+  void on_sent(const Exchange& exchange);
   void on_input(const Input& input) {
     if (network_ != nullptr && fault_.empty()) fault_ = sent_.on_input(input);
   }
@@ -146,6 +146,7 @@ class ClientTransport final : public port::ClientExecutor {
   std::map<std::string, std::list<Http2Line>> http2_lines_;
   std::vector<std::unique_ptr<Submitted>> submitted_;
   std::uint64_t unlisted_bytes_max_ = 0;
+  std::uint64_t connections_max_ = 0;
   SentCalls sent_;
   std::string fault_;
   std::uint64_t http1_calls_ = 0;

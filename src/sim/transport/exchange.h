@@ -15,6 +15,8 @@
 
 namespace metastore::sim {
 
+inline constexpr std::string_view too_many_connections = "metastore: too many connections";
+
 struct HttpForm {
   std::string verb;
   std::string target;

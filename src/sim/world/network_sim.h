@@ -115,6 +115,7 @@ class NetworkSim final : public port::Network {
   /// Mends everything. Connections are not reset any more.
   void heal();
 
+  std::uint64_t connections_open() const { return links_.size(); }
   const NetworkCounts& counts() const { return counts_; }
   const NetworkCounts& counts_between_machines() const { return counts_between_machines_; }
   /// Adds its rows. Those of connections between machines need several machines.

@@ -4,11 +4,14 @@ namespace metastore::sim {
 
 bool is_about_load(std::string_view error) {
   return error == "etcdserver: too many requests" || error.starts_with("metastore: too many open calls") ||
-         error.starts_with("metastore: the request arrives too slowly") || error == refused_by_connection;
+         error.starts_with("metastore: the request arrives too slowly") || error == refused_by_connection ||
+         error.starts_with("metastore: too many connections");
 }
 
 std::optional<Violation> check_refusal(const History& history, const Operation& operation, const GatewayTerms& terms) {
-  if (!is_about_load(operation.error)) return std::nullopt;
+  // ClientCall checks the refusal of a whole connection.
+  if (!is_about_load(operation.error) || operation.error.starts_with("metastore: too many connections"))
+    return std::nullopt;
   const bool is_by_connection = operation.error == refused_by_connection;
   const History::Spell cause = is_by_connection ? History::Spell::stopping : History::Spell::overloaded;
   // The member may have sent its GOAWAY before the call began.

@@ -109,7 +109,7 @@ void LimitDutyOracle::check_readers(const Effects& effects) {
   }
   const Calls& calls = subject_.replica().calls();
   const Revision former = std::exchange(run_.excess_pin, mvcc::unpinned);
-  if (store.unfreed_bytes() <= limits().pinned_bytes_max) return;
+  if (!subject_.replica().has_store() || store.unfreed_bytes() <= limits().pinned_bytes_max) return;
   const Revision pin = std::min(calls.large_answers.pinned(), calls.watches.pinned());
   if (pin >= std::min(store.compact_revision(), store.oldest_within(limits().pinned_bytes_max))) return;
   run_.excess_pin = pin;

@@ -145,7 +145,9 @@ void MemoryOracles::count(Counts& counts) const {
   counts.add("judged: pools, replicas without clients", idle_replicas_);
   counts.add("judged: pools, gateways without clients", idle_gateways_);
   if (subject_.plan.limits.memory_bytes_max < memory_bytes_min)
-    counts.add("judged: memory, turns of a full member", full_turns_);
+    counts.add(subject_.plan.uses_sockets ? "judged: memory, turns of a full member with sockets"
+                                          : "judged: memory, turns of a full member",
+               full_turns_);
 }
 
 }  // namespace metastore::sim

@@ -49,6 +49,7 @@ class MemberOracles {
   void on_stopping(bool has_power);
   RunningMember running_member() const;
   const PromptnessObserver& promptness() const { return promptness_; }
+  const Pressure& pressure() const { return pressure_; }
   void count(Counts& counts) const;
 
  private:

@@ -92,7 +92,8 @@ inline Duration silence_bound(const Plan& plan) {
 inline GatewayTerms gateway_terms(const Plan& plan, std::uint64_t unlisted_bytes) {
   // A request is held as JSON and in buffers too. A restart may have changed the limit.
   const std::uint64_t budget =
-      plan.reconfigure_percent > 0 ? lowest_drawn("clients_bytes_max") : plan.limits.clients_bytes_max;
+      std::min(plan.reconfigure_percent > 0 ? lowest_drawn("clients_bytes_max") : plan.limits.clients_bytes_max,
+               plan.limits.memory_bytes_max / 32);
   return {plan.uses_sockets ? left_of(budget / 4, unlisted_bytes) : UINT64_MAX,
           plan.patience_max + plan.election_timeout * 8 + Duration::seconds(5)};
 }
