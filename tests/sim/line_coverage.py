@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Runs seeds in a simulator that clang has instrumented, and shows which lines of the product they ran."""
+"""Runs seeds in a simulator that clang has instrumented, and shows which lines of the product they ran.
+
+It also lists the pairs of features that no default seed combines."""
 
 import argparse
 import collections
@@ -11,7 +13,9 @@ import sys
 from pathlib import Path
 
 from tests.leftovers import temporary_directory
+from tests.sim.feature_pairs import drawn_features, missing_pairs
 
+PLANS = 2000
 SOURCES = Path(__file__).resolve().parents[2] / "src"
 NOT_THE_PURE_PRODUCT = r"/src/(sim|explain)/|/build/|_(posix|asio|openssl|lmdb)\."
 
@@ -50,7 +54,8 @@ def main() -> int:
     shutil.rmtree(page, ignore_errors=True)
     subprocess.check_call(["llvm-cov-19", "show", "--format=html", "--show-instantiations=false",
                            "--show-directory-coverage", f"--output-dir={page}", *inputs])
-    print(f"The lines: {page}/index.html")
+    print(f"The lines: {page}/index.html", flush=True)
+    print(missing_pairs([drawn_features(simulator, seed) for seed in range(1, PLANS + 1)]))
     if status != 0:
         print(f"A seed failed, so the counts may be too low: {log}")
     return status

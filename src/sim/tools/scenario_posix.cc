@@ -76,6 +76,7 @@ int print_plan(const Options& options) {
   const std::string frame = scenario_text(about, plan, "");
   const std::size_t actions_begin = frame.find("schedule\n") + std::string_view("schedule\n").size();
   std::fputs(frame.substr(0, actions_begin).c_str(), stdout);
+  std::fflush(stdout);
   ActionWriter printer(stdout);
   Simulation simulation(plan, false, &printer);
   printer.set(simulation);
