@@ -85,7 +85,10 @@ void Http1Line::on_drained() {
 
 void Http1Line::on_closed() {
   connection_.reset();
-  if (exchange_ != nullptr) std::exchange(exchange_, nullptr)->end("");
+  if (exchange_ == nullptr) return;
+  // No error can follow half a message. The oracle calls/whole-responses checks why it has ended.
+  if (read_ != &Http1Line::read_head && !in_.empty()) exchange_->may_break = true;
+  std::exchange(exchange_, nullptr)->end("");
 }
 
 void Http1Line::on_bytes(BytesView bytes) {
