@@ -68,7 +68,8 @@ class Scheduler {
     return cursor.undrained_bytes < window_bytes() && has_room() && may_take_turns(cursor.connection);
   }
   bool has_credit_for_events(const Cursor& cursor) const;
-  bool has_room() const { return level().room() > 0; }
+  /// Promises do not count here. Their fetches may wait for the values that a begun answer holds, so it must go on.
+  bool has_room() const { return memory_.charged(Use::answers) + made_bytes_ < memory_.budget(Use::answers); }
 
   bool is_short_of_memory() const { return level().is_short() || !full_.empty(); }
   bool has_deferred() const { return !deferred_.empty(); }

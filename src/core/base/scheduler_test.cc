@@ -43,6 +43,16 @@ TEST_CASE("connections get equal bytes, whatever the number of their cursors and
   }
 }
 
+TEST_CASE("answers that wait for the disk do not stop one that has begun, because it holds the room of their fetches") {
+  Producers all;
+  Cursor waiting{2};
+  all.scheduler.promise(waiting, all.memory.budget(Use::answers));
+  all.add(1, 131'072);
+  all.run(1);
+  CHECK(all.produced[1] > 0);
+  CHECK_FALSE(all.scheduler.has_credit(3));
+}
+
 TEST_CASE("a full connection gets no grant until it has room, and nothing is granted without memory") {
   Producers all;
   for (const std::uint64_t connection : {1U, 2U}) all.add(connection, 131'072);
