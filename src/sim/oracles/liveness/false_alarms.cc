@@ -8,6 +8,11 @@ namespace metastore::sim {
 void FalseAlarmOracle::on_input(const Input& input) {
   now_ = input.now;
   if (const auto* link = get_if<LinkChanged>(&input.event)) is_blocked_here_[link->peer] = link->is_blocked;
+  if (const auto* envelope = get_if<Envelope>(&input.event)) {
+    if (const auto* echo = get_if<raft::AppendReply>(&envelope->message)) answered_in_ = echo->term;
+    const auto* reply = get_if<raft::ReadIndexReply>(&envelope->message);
+    if (reply != nullptr && reply->confirmed) answered_in_ = reply->term;
+  }
   const auto* reported = get_if<PeerReported>(&input.event);
   if (reported == nullptr) return;
   if (reported->report.serves) peer_served_at_ = std::max(peer_served_at_, reported->at);
@@ -49,7 +54,9 @@ std::string_view FalseAlarmOracle::on_turn(const Replica& replica, const Effects
   if (replica.raft().leader() != MemberId()) led_at_ = now_;
   if (replica.raft().leader() != replica.config().member) followed_at_ = now_;
   const Reads& reads = replica.calls().reads;
-  if (!replica.health().needs_read() && !reads.has_gathered() && reads.confirmed() == reads.begun()) read_at_ = now_;
+  const bool is_answered = std::exchange(answered_in_, {}) == replica.raft().term() && led_at_ == now_;
+  awaits_read_ = reads.has_gathered() || reads.confirmed() < reads.begun() || (awaits_read_ && !is_answered);
+  if (!awaits_read_) read_at_ = now_;
 
   if (replica.health().sends_clients_away() && now_ >= peer_served_at_ + timeout * 2)
     return "sends its clients away, although no peer serves";

@@ -38,6 +38,8 @@ class FalseAlarmOracle {
   std::map<MemberId, Instant> blocked_since_;
   std::map<MemberId, bool> is_blocked_here_;
   std::vector<MemberId> reporters_;  ///< Of this turn.
+  Term answered_in_;                 ///< The term of a message of this turn that can confirm a read, or 0.
+  bool awaits_read_ = false;         ///< It stays set when the clients give up, until a peer responds.
   LogIndex applied_;
   LogIndex commit_;
   Duration back_off_;
