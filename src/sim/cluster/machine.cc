@@ -341,6 +341,9 @@ void Machine::on_effects(const Effects& effects) {
   if (std::any_of(effects.log_writes.begin(), effects.log_writes.end(), marks_snapshot))
     run_.has_begun_installing = true;
   if (status.is_leader && std::exchange(run_.led_term, status.term) != status.term) run_.has_begun_to_lead = true;
+  for (const Envelope& envelope : effects.messages) {
+    if (get_if<raft::TimeoutNow>(&envelope.message) != nullptr) run_.successor = envelope.to;
+  }
   if (around_.diagram != nullptr) around_.diagram->on_effects(number_, effects);
   if (around_.trace.is_wanted()) {
     around_.trace.add(around_.world.now(), name_, describe(effects));

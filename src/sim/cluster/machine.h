@@ -124,6 +124,8 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   bool take_first_boot() { return std::exchange(run_.is_first_boot, false); }
   /// Whether the member became leader since the last call.
   bool take_leadership() { return std::exchange(run_.has_begun_to_lead, false); }
+  /// The last peer that the member has told to campaign since the last call, or 0.
+  MemberId take_successor() { return std::exchange(run_.successor, {}); }
   /// From now on, none of its messages to peers is lost, repeated or late, and its archive works.
   void heal() {
     message_faults_.heal();
@@ -186,6 +188,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
     bool is_drained = false;
     bool has_failed = false;
     Term led_term;  ///< The latest term that it led.
+    MemberId successor;
     // The faults take these, to strike at the worst moment.
     bool is_first_boot = false;
     bool has_image_step = false;

@@ -25,11 +25,14 @@ struct Sickness::Kind {
     one_down,
     sick_successor,
     followers_apart,
+    mtu_then_disk,
   };
 
   Id id;
   std::string_view name;
   bool can_serve;  ///< With three members or more.
+  /// The members that must not become successors: 1 is the first leader, and 2 adds the first follower.
+  std::uint64_t unfit;
   // The most that all members together may do.
   std::uint64_t step_downs;
   std::uint64_t handovers;
@@ -41,22 +44,24 @@ namespace {
 
 // clang-format off
 constexpr Sickness::Kind sicknesses[] = {
-    {Sickness::Kind::slow_leader,     "the leader's links are slow",                         true,  0, 0, 0},
-    {Sickness::Kind::leaders_mtu,     "the leader's port drops large packets",               true,  1, 0, 1},
-    {Sickness::Kind::one_writers_mtu, "the leader drops the large writes of one member",     true,  1, 0, 2},
-    {Sickness::Kind::one_ways_mtu,    "a follower's large packets do not reach the leader",  true,  0, 0, 1, 60},
-    {Sickness::Kind::followers_disk,  "a follower's disk hangs",                             true,  0, 0, 1},
-    {Sickness::Kind::leaders_disk,    "the leader's disk hangs",                             true,  0, 0, 1},
-    {Sickness::Kind::cut_link,        "one link of the leader is cut",                       true,  0, 1, 1},
-    {Sickness::Kind::flapping_link,   "a cut follows the leader",                            false, 0, 9, 9, 90},
-    {Sickness::Kind::followers_disks, "all followers' disks hang",                           false, 0, 0, 0},
-    {Sickness::Kind::mtu_and_disks,   "followers hang, and the leader drops large packets",  false, 0, 0, 0},
-    {Sickness::Kind::all_mtus,        "all links drop large packets",                        false, 0, 0, 0},
-    {Sickness::Kind::slow_disks,      "all disks are slow",                                  false, 0, 0, 0},
-    {Sickness::Kind::narrow_links,    "all links are narrow",                                false, 0, 0, 0},
-    {Sickness::Kind::one_down,        "one is cut off, and the leader drops large packets",  false, 1, 0, 1},
-    {Sickness::Kind::sick_successor,  "a follower's MTU is wrong, then the leader is lost",  false, 1, 0, 3},
-    {Sickness::Kind::followers_apart, "followers are apart, and get no large packets",       false, 0, 0, 0},
+    {Sickness::Kind::slow_leader,     "the leader's links are slow",                         true,  0, 0, 0, 0},
+    {Sickness::Kind::leaders_mtu,     "the leader's port drops large packets",               true,  1, 1, 0, 1},
+    {Sickness::Kind::one_writers_mtu, "the leader drops the large writes of one member",     true,  1, 1, 0, 2},
+    {Sickness::Kind::one_ways_mtu,    "a follower's large packets do not reach the leader",  true,  0, 0, 0, 1, 60},
+    {Sickness::Kind::followers_disk,  "a follower's disk hangs",                             true,  0, 0, 0, 1},
+    {Sickness::Kind::leaders_disk,    "the leader's disk hangs",                             true,  1, 0, 0, 1},
+    {Sickness::Kind::cut_link,        "one link of the leader is cut",                       true,  2, 0, 1, 1},
+    {Sickness::Kind::flapping_link,   "a cut follows the leader",                            false, 0, 0, 9, 9, 90},
+    {Sickness::Kind::followers_disks, "all followers' disks hang",                           false, 0, 0, 0, 0},
+    {Sickness::Kind::mtu_and_disks,   "followers hang, and the leader drops large packets",  false, 0, 0, 0, 0},
+    {Sickness::Kind::all_mtus,        "all links drop large packets",                        false, 0, 0, 0, 0},
+    {Sickness::Kind::slow_disks,      "all disks are slow",                                  false, 0, 0, 0, 0},
+    {Sickness::Kind::narrow_links,    "all links are narrow",                                false, 0, 0, 0, 0},
+    {Sickness::Kind::one_down,        "one is cut off, and the leader drops large packets",  false, 2, 1, 0, 1},
+    {Sickness::Kind::sick_successor,  "a follower's MTU is wrong, then the leader is lost",  false, 2, 1, 0, 3},
+    {Sickness::Kind::followers_apart, "followers are apart, and get no large packets",       false, 0, 0, 0, 0},
+    // If the chosen successor loses its election, the sick follower may win the next one.
+    {Sickness::Kind::mtu_then_disk,   "a follower's MTU is wrong, then the leader hangs",    false, 2, 1, 0, 6},
 };
 // clang-format on
 
@@ -70,7 +75,9 @@ Sickness::PinnedClient::PinnedClient(ClientTransport& transport, MemberId id)
       keep_alives(transport, kv::Method::lease_keep_alive, {.needs_grpc = true}, *this) {}
 
 void Sickness::begin() {
-  kind_ = &sicknesses[prng_.below(std::size(sicknesses))];
+  kind_ = &sicknesses[prng_.below(Kind::mtu_then_disk)];
+  // Only this one lets a leader choose between a sick and a well follower with equal logs.
+  if (Prng(plan_.seed, "successor").chance(1, 8)) kind_ = &sicknesses[Kind::mtu_then_disk];
   // Only this one leads to a second hand-over.
   if (Prng(plan_.seed, "flapping").chance(1, 6)) kind_ = &sicknesses[Kind::flapping_link];
   run();
@@ -95,11 +102,14 @@ void Sickness::run() {
     for (std::uint64_t number = 1; number <= machines_.size(); ++number)
       pinned_.emplace_back(transports_.of(number), machine_at(number).id());
   }
+  check_successors();
   const bool is_repeated = kind_->id == Kind::slow_disks || (kind_->id == Kind::flapping_link && second_ % 10 == 0);
   if (second_ == 0 || (second_ > 0 && second_ < kind_->seconds && is_repeated)) inject();
   if (second_ == 12 && kind_->id == Kind::sick_successor) {
     for (const std::uint64_t one : followers_) cut(leader_, one);
   }
+  if (second_ == reaction_seconds && kind_->id == Kind::mtu_then_disk)
+    machine_at(leader_).stall(Duration::seconds(kind_->seconds - second_), false);
   if (second_ == kind_->seconds) {
     check_actions();
     network_.mend_all();
@@ -167,6 +177,7 @@ void Sickness::inject() {
       if (prng_.chance(1, 2)) only_writer_ = followers_.front();
       return network_.impair(followers_.front(), leader_, draw_mtu());
     case Kind::sick_successor:
+    case Kind::mtu_then_disk:
       for (Site to = 1; to <= machines_.size(); ++to) network_.impair(followers_.front(), to, wrong_mtu);
       return;
     case Kind::mtu_and_disks:
@@ -261,6 +272,17 @@ void Sickness::check_streams() {
   }
 }
 
+void Sickness::check_successors() {
+  for (const auto& machine : machines_) {
+    const MemberId successor = machine->take_successor();
+    if (successor == MemberId() || second_ <= 0 || second_ > kind_->seconds) continue;
+    if (kind_->unfit == 0 || kind_->unfit >= machines_.size()) continue;
+    ++successors_;
+    if (successor == machine_at(leader_).id() || (kind_->unfit > 1 && successor == machine_at(followers_.front()).id()))
+      fail(Oracle::avoids_sick_members, "a leader chooses a sick successor, although another member is well");
+  }
+}
+
 void Sickness::check_actions() {
   ReplicaCounts all;
   for (const auto& machine : machines_) {
@@ -269,8 +291,9 @@ void Sickness::check_actions() {
     all.handovers += counts.handovers;
     all.send_aways += counts.send_aways;
   }
-  const std::size_t others =
-      machines_.size() - (kind_->id == Kind::one_down || kind_->id == Kind::sick_successor ? 2 : 1);
+  const bool has_lost_one =
+      kind_->id == Kind::one_down || kind_->id == Kind::sick_successor || kind_->id == Kind::mtu_then_disk;
+  const std::size_t others = machines_.size() - (has_lost_one ? 2 : 1);
   const bool has_other_quorum = others * 2 > machines_.size();
   if (all.step_downs > (has_other_quorum ? kind_->step_downs : 0)) fail(Oracle::no_false_alarm, "a leader steps down");
   if (all.handovers > kind_->handovers) fail(Oracle::no_false_alarm, "a leader hands over");
@@ -286,6 +309,7 @@ void Sickness::count(Counts& counts) const {
   counts.add("fault: lasting, " + std::string(kind_->name), 1);
   counts.add("judged: calls during and after a lasting fault", served_);
   counts.add("judged: working streams while clients are sent away", spared_);
+  counts.add("judged: successors of sick leaders", successors_);
 }
 
 }  // namespace metastore::sim

@@ -57,6 +57,7 @@ class Sickness final : private FaultContext, private port::Task {
   /// Whether the injected fault leaves this kind of stream working at a member.
   bool spares(std::uint64_t number, kv::Method stream) const;
   void check_streams();
+  void check_successors();
   void check_actions();
   void fail(Oracle oracle, const std::string& what);
 
@@ -72,6 +73,7 @@ class Sickness final : private FaultContext, private port::Task {
   std::list<PinnedClient> pinned_;  ///< One at each member, in their order.
   std::uint64_t served_ = 0;
   std::uint64_t spared_ = 0;
+  std::uint64_t successors_ = 0;
   bool is_over_ = false;
 };
 
