@@ -66,6 +66,8 @@ constexpr Sickness::Kind sicknesses[] = {
 // clang-format on
 
 constexpr std::int64_t reaction_seconds = 15;
+/// The manual's three election timeouts, and a second for each way. The timeout of a request is longer.
+constexpr std::int64_t renewal_seconds = 5;
 constexpr Impairment wrong_mtu{.packet_bytes_max = 3'500};
 
 }  // namespace
@@ -267,8 +269,13 @@ void Sickness::check_streams() {
     const bool is_stale =
         kind_->can_serve && machines_.size() >= 3 && second_ > client.applied_in + reaction_seconds + 5;
     if (is_stale && !client.watch.has_passed()) fail(Oracle::avoids_sick_members, "a stale watch stays open");
-    stream.take_messages();
-    if (!stream.is_over()) stream.send(encode_keep_alive(0xb000000001));
+    if (stream.is_over()) continue;
+    client.unanswered -= std::ssize(stream.take_messages());
+    if (client.was_sent_away && client.unanswered >= renewal_seconds)
+      fail(Oracle::avoids_sick_members, "a keep-alive stream stays open, although its renewal is overdue");
+    client.was_sent_away = transports_.of(number).was_away_since(world_.now());
+    stream.send(encode_keep_alive(0xb000000001));
+    ++client.unanswered;
   }
 }
 

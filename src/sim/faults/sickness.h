@@ -41,6 +41,8 @@ class Sickness final : private FaultContext, private port::Task {
     void run() override {}
     Probe watch;
     ClientCall keep_alives;
+    std::int64_t unanswered = 0;  ///< It sends one renewal a second, so this is also the age of the oldest.
+    bool was_sent_away = false;   ///< A second ago.
     Revision revision;            ///< Of its member.
     std::int64_t applied_in = 0;  ///< The second in which that revision last rose.
   };

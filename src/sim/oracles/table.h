@@ -55,7 +55,7 @@ namespace metastore::sim {
     "A full queue, a slow disk, a snapshot, a space alarm or a removal has a cause in the plan.") \
   X(avoids_sick_members, "liveness/avoids-sick-members", "sickness", \
     "From 15 s after one member's disk or links have failed, each member serves or sends its clients away. " \
-    "A sick leader prefers a well successor.") \
+    "A sick leader prefers a well successor. A sick member closes a keep-alive stream whose renewal is overdue.") \
   X(no_false_alarm, "liveness/no-false-alarm", "false alarms", \
     "Clients and leadership are moved only after a lasting fault, to a better place, and with a growing back-off.") \
   X(keeps_working_streams, "liveness/keeps-working-streams", "working streams", \
