@@ -85,14 +85,29 @@ void Sickness::begin() {
   run();
 }
 
+bool Sickness::try_second() {
+  // The second fault begins 30 s after the repair, when a first back-off is over. A flapping link causes longer ones.
+  if (first_ != nullptr || kind_->id == Kind::flapping_link || !prng_.chance(2, 3)) return false;
+  // The kinds before the flapping link demand service, so they are drawn more often.
+  const std::size_t choices = prng_.chance(1, 2) ? std::size_t{Kind::flapping_link} : std::size(sicknesses);
+  first_ = std::exchange(kind_, &sicknesses[prng_.below(choices)]);
+  second_ = -5;
+  value_bytes_ = 4'000;
+  only_writer_.reset();
+  pinned_.clear();
+  before_ = sum_actions();
+  return true;
+}
+
 void Sickness::fail(Oracle oracle, const std::string& what) {
-  stage_.oracles.fail(
-      {oracle, world_.now(), std::string(kind_->name) + ", second " + std::to_string(second_) + ": " + what});
+  const std::string name = (first_ == nullptr ? "" : std::string(first_->name) + "; later ") + std::string(kind_->name);
+  stage_.oracles.fail({oracle, world_.now(), name + ", second " + std::to_string(second_) + ": " + what});
 }
 
 void Sickness::run() {
   timer_ = world_.after(Duration::seconds(1) + Duration::nanoseconds(1), *this);
-  is_over_ = machines_.size() == 1 || !plan_.uses_sockets || second_ == kind_->seconds + reaction_seconds + 10;
+  const bool has_ended = second_ == kind_->seconds + reaction_seconds + 10;
+  is_over_ = machines_.size() == 1 || !plan_.uses_sockets || (has_ended && !try_second());
   if (is_over_) return;
   // The checkup may have stopped a member.
   const bool is_at_rest = std::ranges::all_of(machines_, [](const auto& one) {
@@ -100,7 +115,9 @@ void Sickness::run() {
   });
   if (second_ < 0 && !is_at_rest) return;
   if (second_ == -2) {
-    calls_.emplace_back(transports_.first(), machine_at(1).id(), "lease_grant ID: 0xb000000001 TTL: 500 => {*}", true);
+    if (first_ == nullptr)
+      calls_.emplace_back(transports_.first(), machine_at(1).id(), "lease_grant ID: 0xb000000001 TTL: 500 => {*}",
+                          true);
     for (std::uint64_t number = 1; number <= machines_.size(); ++number)
       pinned_.emplace_back(transports_.of(number), machine_at(number).id());
   }
@@ -290,7 +307,7 @@ void Sickness::check_successors() {
   }
 }
 
-void Sickness::check_actions() {
+ReplicaCounts Sickness::sum_actions() const {
   ReplicaCounts all;
   for (const auto& machine : machines_) {
     const ReplicaCounts counts = machine->replica().metrics().counts;
@@ -298,6 +315,14 @@ void Sickness::check_actions() {
     all.handovers += counts.handovers;
     all.send_aways += counts.send_aways;
   }
+  return all;
+}
+
+void Sickness::check_actions() {
+  ReplicaCounts all = sum_actions();
+  all.step_downs -= before_.step_downs;
+  all.handovers -= before_.handovers;
+  all.send_aways -= before_.send_aways;
   const bool has_lost_one =
       kind_->id == Kind::one_down || kind_->id == Kind::sick_successor || kind_->id == Kind::mtu_then_disk;
   const std::size_t others = machines_.size() - (has_lost_one ? 2 : 1);
@@ -314,6 +339,8 @@ void Sickness::check_actions() {
 void Sickness::count(Counts& counts) const {
   if (!has_begun()) return;
   counts.add("fault: lasting, " + std::string(kind_->name), 1);
+  if (first_ != nullptr) counts.add("fault: lasting, " + std::string(first_->name), 1);
+  counts.add("fault: lasting, a second one", first_ != nullptr);
   counts.add("judged: calls during and after a lasting fault", served_);
   counts.add("judged: working streams while clients are sent away", spared_);
   counts.add("judged: successors of sick leaders", successors_);

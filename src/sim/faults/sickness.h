@@ -2,6 +2,7 @@
 // reaction, which may be none (liveness/no-false-alarm). Meanwhile clients call each member that does not send them
 // away, and must be served after 15 seconds (liveness/avoids-sick-members). Each member also has a client that knows no
 // other endpoint. That client keeps the streams that the fault leaves working (liveness/keeps-working-streams).
+// In some runs a second fault follows the healed one, with the same demands.
 #ifndef METASTORE_SIM_FAULTS_SICKNESS_H_
 #define METASTORE_SIM_FAULTS_SICKNESS_H_
 
@@ -47,6 +48,8 @@ class Sickness final : private FaultContext, private port::Task {
     std::int64_t applied_in = 0;  ///< The second in which that revision last rose.
   };
 
+  /// Draws whether another fault follows the healed one, and prepares it.
+  bool try_second();
   /// Once a second.
   void run() override;
   void inject();
@@ -60,13 +63,16 @@ class Sickness final : private FaultContext, private port::Task {
   bool spares(std::uint64_t number, kv::Method stream) const;
   void check_streams();
   void check_successors();
+  ReplicaCounts sum_actions() const;
   void check_actions();
   void fail(Oracle oracle, const std::string& what);
 
   Prng prng_{plan_.seed, "sickness"};
   Timer timer_;
   const Kind* kind_ = nullptr;
-  std::int64_t second_ = -5;  ///< The fault begins at 0.
+  const Kind* first_ = nullptr;  ///< Set during a second fault.
+  ReplicaCounts before_;         ///< The actions before a second fault.
+  std::int64_t second_ = -5;     ///< The fault begins at 0.
   std::uint64_t leader_ = 0;
   std::vector<std::uint64_t> followers_;
   std::uint64_t value_bytes_ = 4'000;
