@@ -281,11 +281,13 @@ void Sickness::check_streams() {
       if (is_ended) fail(Oracle::keeps_working_streams, "a member ends a working " + std::string(kv::name(stream)));
     };
     ClientCall& stream = client.keep_alives;
-    check(kv::Method::watch, client.watch.has_passed());
+    // Over HTTP/1.1, the member closes the connection without an error.
+    const bool has_watch_ended = client.watch.has_passed() || (client.watch.has_failed() && plan_.http1_percent > 0);
+    check(kv::Method::watch, has_watch_ended);
     check(kv::Method::lease_keep_alive, stream.error() == text(ErrorCode::stopped) || stream.error() == "");
     const bool is_stale =
         kind_->can_serve && machines_.size() >= 3 && second_ > client.applied_in + reaction_seconds + 5;
-    if (is_stale && !client.watch.has_passed()) fail(Oracle::avoids_sick_members, "a stale watch stays open");
+    if (is_stale && !has_watch_ended) fail(Oracle::avoids_sick_members, "a stale watch stays open");
     if (stream.is_over()) continue;
     client.unanswered -= std::ssize(stream.take_messages());
     if (client.was_sent_away && client.unanswered >= renewal_seconds)

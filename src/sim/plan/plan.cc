@@ -301,7 +301,8 @@ void draw_root_password(Plan& plan) {
   plan.tuning.has_root_password = true;
   plan.tuning.older_boots = plan.tuning.downgraded_boot = 0;
   plan.rest_weights = {};
-  if (plan.members < 3 || plan.writes_on || Prng(plan.seed, "plan set-up").chance(1, 4)) return;
+  if (plan.members < 3 || plan.writes_on || plan.ends_with_sickness || Prng(plan.seed, "plan set-up").chance(1, 4))
+    return;
   plan.interrupts_set_up = true;
   // The commands then travel one by one.
   plan.limits.append_message_bytes_max = plan.limits.append_window_bytes_max = 1;

@@ -154,18 +154,21 @@ void shape_in_memory(Plan& plan, Prng&) {
   plan.limits = drawn.limits;
   plan.peers = drawn.peers;
   plan.backups = drawn.backups + 1;
+  plan.leader_transfers = drawn.leader_transfers;
 }
 
 /// A short and healthy run with etcd's timeouts, so that the last fault alone explains what members do.
-void shape_sick_member(Plan& plan, Prng&) {
+void shape_sick_member(Plan& plan, Prng& prng) {
   plan = without_faults(plan);
   plan.ends_with_sickness = true;
-  plan.tuning = {.avoids_sick_members = true};
+  plan.tuning = {.trace_bytes = plan.tuning.trace_bytes, .archives = plan.tuning.archives, .avoids_sick_members = true};
+  if (prng.chance(1, 2)) plan.limits.memory_bytes_max = 64 << 20;
+  plan.quota_bytes = prng.chance(1, 2) ? default_quota_bytes : -1;
   plan.operations = 400;
   plan.heartbeat_interval = Duration::milliseconds(100);
   plan.election_timeout = Duration::seconds(1);
   plan.network.piece_bytes_max = plan.peers.network.piece_bytes_max = 0;
-  plan.http1_percent = 0;
+  plan.backups = prng.below(2);
   // The values of that fault count as large, and soon fill the window of a follower.
   plan.limits.peer_bulk_bytes = 3'000;
   plan.limits.append_window_bytes_max = 16'000;
@@ -237,7 +240,7 @@ constexpr Profile all_profiles[] = {
      "syncs of 0.4 to 1.5 election timeouts on every member, and the limits of production", 100},
     {"in_memory",       2, {1, 0, 1},           25,  10,   0,  50, shape_in_memory,
      "`--engine=memory`; only the network fails"},
-    {"sick_member",     4, {0, 1, 8, 1, 2},    100,   0,   0,   0, shape_sick_member,
+    {"sick_member",     4, {0, 1, 8, 1, 2},    100,  25,   0,   0, shape_sick_member,
      "one lasting fault: hung disks, or links that are slow, cut, or drop large packets"},
     {"mixed",          18, {2, 1, 12, 0, 1},    20,  50,  25,  60, shape_mixed,
      "features of the other profiles, drawn independently: users beside conversions, slow disks beside lease "
