@@ -93,8 +93,19 @@ TEST_CASE("while memory is short, answers that have begun go on, and new ones be
   };
   CHECK(granted() == std::vector<std::uint64_t>{3});
   CHECK(!all.scheduler.has_more());
+  CHECK(!all.scheduler.take_deferrals().has_admitted);
   all.memory.charge(Use::answers, 0);
   CHECK(granted() == std::vector<std::uint64_t>{5, 1, 4, 2});
+  CHECK(all.scheduler.take_deferrals().has_admitted);
+}
+
+TEST_CASE("values that an answer is fetching count as held memory until they arrive") {
+  Producers all;
+  Cursor cursor{1};
+  all.scheduler.promise(cursor, all.memory.level(Use::answers).mark());
+  CHECK(all.scheduler.is_short_of_memory());
+  all.scheduler.redeem(cursor);
+  CHECK(!all.scheduler.is_short_of_memory());
 }
 
 TEST_CASE("a connection takes turns again when the answer for which it was deferred ends") {
