@@ -179,6 +179,20 @@ TEST_CASE("at shutdown an idle session is finished once GOAWAY is sent") {
   CHECK(server.session.is_finished());
 }
 
+TEST_CASE("a dismissed client gets GOAWAY at once, but one built on gRPC's C core only at its first stream") {
+  const Lines goaway = {"GOAWAY last=0 code=0"};
+  for (const bool is_grpc_core : {false, true}) {
+    TestServer server;
+    server.receive(is_grpc_core ? FrameWriter::settings({{0xfe03, 1}}) : FrameWriter::settings({{4, 100'000}}));
+    server.lines();
+    server.session.dismiss();
+    CHECK(server.lines() == (is_grpc_core ? Lines{} : goaway));
+    server.receive(server.write.call(1, put, "a"));
+    CHECK(server.lines() == (is_grpc_core ? goaway : Lines{}));
+    CHECK(server.events.empty());
+  }
+}
+
 TEST_CASE("bytes that break HTTP/2 end the connection and cancel its calls") {
   TestServer server;
   server.receive(server.write.call(1, put, "a"));
