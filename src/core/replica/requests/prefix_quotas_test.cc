@@ -69,6 +69,15 @@ TEST_CASE("writes in flight count, and one that fails leaves its room to a later
   testing::Cluster cluster(3, with_one_key_a_child());
   cluster.begin();
   const std::uint64_t member = cluster.follower();
+  SUBCASE("in order") {}
+  SUBCASE("while an earlier write still waits") {
+    cluster.loses = [](const Envelope& sent) {
+      const auto* forward = get_if<ProposalForward>(&sent.message);
+      return forward != nullptr && forward->data.size() > 2'000;
+    };
+    cluster.ask(member, 4, kv::Method::put, testing::put("/b/1", std::string(5'000, 'v')));
+    cluster.run(Duration::milliseconds(100));
+  }
   etcdserverpb::PutRequest failing;
   failing.set_key("/a/1");
   failing.set_lease(7);
