@@ -446,5 +446,16 @@ TEST_CASE("a member serves its former state while it receives a snapshot") {
   CHECK(group.answer<etcdserverpb::RangeResponse>(group.away, 900'001).has_value());
 }
 
+TEST_CASE("a follower that is short of memory keeps its store while it receives no snapshot") {
+  testing::Cluster cluster(3);
+  cluster.begin();
+  const std::uint64_t follower = cluster.follower();
+  cluster.post(follower, MemoryCharged{Use::gaps, cluster.at(follower).replica.memory().usable()});
+  cluster.run(Duration::milliseconds(200));
+  cluster.ask(follower, 1, kv::Method::range, testing::range("a", true));
+  cluster.run(Duration::milliseconds(200));
+  CHECK(cluster.answer<etcdserverpb::RangeResponse>(follower, 1).has_value());
+}
+
 }  // namespace
 }  // namespace metastore
