@@ -92,6 +92,7 @@ struct Driver {
     is_corrupt = is_corrupt || effects.stop_as_corrupt != Corruption::none;
     if (effects.defragment) ++defragmentations;
     for (ImageStep& step : effects.image_steps) image_steps.push_back(std::move(step));
+    for (BackupStep& step : effects.backup_steps) backup_steps.push_back(std::move(step));
     if (effects.checkpoint.has_value()) {
       REQUIRE(!checkpoint.has_value());
       checkpoint = std::move(effects.checkpoint);
@@ -283,6 +284,7 @@ struct Driver {
   std::vector<Chunk> chunks;
   std::vector<StreamEnd> stream_ends;
   std::vector<PasswordCheck> password_checks;
+  std::vector<BackupStep> backup_steps;
   std::optional<Checkpoint> checkpoint;         ///< The one under way.
   Rows rows;                                    ///< The engine's rows.
   Rows staged;                                  ///< The staged rows of a snapshot.

@@ -340,5 +340,18 @@ TEST_CASE("leadership can only move to an existing member, which may be the lead
   CHECK_FALSE(response->has_header());
 }
 
+TEST_CASE("the first read of a backup says which store the engine must hold") {
+  testing::Driver driver;
+  driver.lead();
+  driver.turn({driver.request(1, kv::Method::put, testing::put("a", "v"))});
+  driver.settle();
+  driver.turn({StreamOpened{RequestId(2), kv::Method::snapshot}, StreamRequest{RequestId(2), {}}});
+  driver.settle();
+  REQUIRE(driver.backup_steps.size() == 1);
+  const mvcc::Store& store = driver.replica.store();
+  const BackupStep::Expected expected{Revision(2), store.compact_revision(), store.encoded_bytes()};
+  CHECK(driver.backup_steps[0].expected == expected);
+}
+
 }  // namespace
 }  // namespace metastore
