@@ -93,6 +93,7 @@ struct Driver {
     if (effects.defragment) ++defragmentations;
     for (ImageStep& step : effects.image_steps) image_steps.push_back(std::move(step));
     for (BackupStep& step : effects.backup_steps) backup_steps.push_back(std::move(step));
+    for (const raft::Resignation cause : effects.resignations) resignations.push_back(cause);
     if (effects.checkpoint.has_value()) {
       REQUIRE(!checkpoint.has_value());
       checkpoint = std::move(effects.checkpoint);
@@ -285,6 +286,7 @@ struct Driver {
   std::vector<StreamEnd> stream_ends;
   std::vector<PasswordCheck> password_checks;
   std::vector<BackupStep> backup_steps;
+  std::vector<raft::Resignation> resignations;
   std::optional<Checkpoint> checkpoint;         ///< The one under way.
   Rows rows;                                    ///< The engine's rows.
   Rows staged;                                  ///< The staged rows of a snapshot.

@@ -34,8 +34,11 @@ struct ReportingCluster : testing::Cluster {
     return blocked.contains({one, other}) || blocked.contains({other, one});
   }
 
+  bool is_cut(std::uint64_t one, std::uint64_t other) const { return cut.contains(one) && cut.contains(other); }
+
   void deliver(std::uint64_t from, std::uint64_t to) {
-    post(to, LinkChanged{MemberId(from), is_blocked(from, to), is_probing});
+    if (is_cut(from, to)) return;
+    post(to, LinkChanged{MemberId(from), is_blocked(from, to) && !unaware.contains(to), is_probing});
     HealthReport report = at(from).reports.to(MemberId(to));
     if (to == sick) report.applied = report.applied.plus(lag);
     post(to, PeerReported{MemberId(from), now(), report});
@@ -87,6 +90,8 @@ struct ReportingCluster : testing::Cluster {
   std::uint64_t third = 0;
   std::uint64_t silent = 0;  ///< It sends no reports.
   std::set<std::pair<std::uint64_t, std::uint64_t>> blocked;
+  std::set<std::uint64_t> unaware;  ///< These members do not notice that their links are blocked.
+  std::set<std::uint64_t> cut;      ///< These members get no reports from each other.
   bool is_probing = false;
   bool is_written = false;
   std::uint64_t lag = 0;  ///< The peers seem so many entries ahead of the sick member.
@@ -187,6 +192,33 @@ TEST_CASE("a leader steps down for blocked links only if the idle disks of its f
     CHECK((cluster.leader() != cluster.first_leader) == do_disks_work);
     CHECK(cluster.at(cluster.first_leader).replica.health().sends_clients_away() == do_disks_work);
   }
+}
+
+TEST_CASE_FIXTURE(ReportingCluster, "a leader steps down for blocked links that only its own end has noticed") {
+  blocked = {{first_leader, sick}, {first_leader, third}};
+  unaware = {sick, third};
+  is_probing = true;
+  pass(15);
+  CHECK(leader() != first_leader);
+  CHECK(at(first_leader).resignations == std::vector{raft::Resignation::blocked_entries});
+}
+
+TEST_CASE_FIXTURE(ReportingCluster, "while links are probed, an idle member offers its vote only after a disk test") {
+  hung = {sick};
+  is_probing = true;
+  pass(1);
+  CHECK_FALSE(at(sick).reports.common.can_vote);
+  CHECK(at(third).reports.common.can_vote);
+}
+
+TEST_CASE_FIXTURE(ReportingCluster, "an idle leader hands over to a voter that reaches more voters") {
+  cut = {first_leader, third};
+  loses = [&](const Envelope& envelope) { return is_cut(envelope.from.value(), envelope.to.value()); };
+  pass(5);
+  CHECK(at(first_leader).resignations.empty());
+  pass(5);
+  CHECK(at(sick).replica.status().is_leader);
+  CHECK(at(first_leader).resignations == std::vector{raft::Resignation::better_voter});
 }
 
 TEST_CASE("a successor is not the member that was just sick, unless there is no other") {
