@@ -15,6 +15,8 @@ void ServiceObserver::on_input(const Input& input) {
     if (now - fetching_.extract(fetched->id).mapped() > slow_write(subject_.plan)) service_.on_delay(now);
   }
   if (const auto* envelope = get_if<Envelope>(&input.event)) {
+    // The member must forget an unreachable leader. Only a later message lets it follow that one again.
+    if (envelope->from == leader_ && std::exchange(refused_, MemberId()) == leader_) leader_ = MemberId();
     const auto* reply = get_if<raft::AppendReply>(&envelope->message);
     if (reply != nullptr && reply->accepted && reply->match_index >= subject_.replica().raft().floor_index())
       offered_.erase(envelope->from);
@@ -22,8 +24,7 @@ void ServiceObserver::on_input(const Input& input) {
   if (const auto* connected = get_if<PeerConnected>(&input.event)) service_.on_connection(now, connected->peer);
   if (const auto* refused = get_if<PeerUnreachable>(&input.event)) {
     service_.on_connection(now, refused->peer);
-    // The member forgets that leader, and can follow it again in the same turn.
-    if (refused->peer == leader_) leader_ = MemberId();
+    if (refused->peer == leader_) refused_ = leader_;
   }
   if (const auto* lost = get_if<PeerLost>(&input.event)) service_.on_connection(now, lost->peer);
 }

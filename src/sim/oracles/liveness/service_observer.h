@@ -51,6 +51,7 @@ class ServiceObserver {
   std::uint64_t connections_ = 0;   ///< To peers, as often as one was made.
   bool is_installing_ = false;      ///< Its log starts at the mark of a snapshot that is not installed yet.
   MemberId leader_;                 ///< That it followed at its last turn.
+  MemberId refused_;                ///< The last leader that was unreachable, until its next message.
   bool serves_ = false;             ///< is_serving(), at its last turn.
   bool has_resigned_ = false;       ///< It served as leader, and gave that up for another member.
   std::pair<Term, bool> unserved_;  ///< The last term that it led without serving, and whether it was handing over.
