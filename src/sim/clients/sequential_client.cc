@@ -13,21 +13,21 @@ void SequentialClient::Stream::run() {
   call->read_on(is_reading);
 }
 
-bool SequentialClient::perform(const ActionKind& action) {
+bool SequentialClient::perform(const ActionKind& action, bool is_later) {
   if (stage_.trace.is_wanted()) stage_.trace.add(stage_.world.now(), "client 1", action_text(action));
   result_ = "ok";
-  operation_ = nullptr;
-  login_ = 0;
+  std::erase_if(calls_, [](const Unary& unary) { return !unary.call; });
   bool is_own = true;
   const Overloaded visitor{[&](const Ask& one) {
-                             ask(one.member, method_of(one.request), encode_request(one.request), one.caller,
-                                 one.patience);
-                             if (call_)
-                               operation_ = &stage_.history.begin(1, one.member, one.request, stage_.world.now());
+                             if (Unary* unary = ask(one.member, method_of(one.request), encode_request(one.request),
+                                                    one.caller, one.patience))
+                               unary->operation = &stage_.history.begin(1, one.member, one.request, stage_.world.now());
                            },
                            [&](const CallAuth& call) {
-                             if (call.method == kv::Method::authenticate) login_ = call.caller.token;
-                             ask(call.member, call.method, encode_auth_call(call), call.caller, usual_patience);
+                             Unary* const unary =
+                                 ask(call.member, call.method, encode_auth_call(call), call.caller, usual_patience);
+                             if (unary != nullptr && call.method == kv::Method::authenticate)
+                               unary->login = call.caller.token;
                            },
                            [&](const MoveLeader& move) {
                              ask(leading_machine(machines_).value_or(move.member), kv::Method::move_leader,
@@ -65,11 +65,12 @@ bool SequentialClient::perform(const ActionKind& action) {
                            [](const Wait&) {},
                            [&](const auto&) { is_own = false; }};
   visit(visitor, action);
-  if (!is_own) {
+  if (is_later) return is_own;
+  if (is_own) {
+    complete();
+  } else {
     awaits_until_ = stage_.world.now() + stage_.plan.election_timeout * 20;
     stage_.world.after(stage_.plan.heartbeat_interval, awaiting_);
-  } else if (!call_) {
-    complete();
   }
   return is_own;
 }
@@ -87,12 +88,14 @@ void SequentialClient::open(std::optional<ClientCall>& call, std::uint64_t membe
   call.emplace(transports_.of(member), method, terms, news);
 }
 
-void SequentialClient::ask(std::uint64_t member, kv::Method method, const std::string& message, const Caller& caller,
-                           Duration patience) {
-  open(call_, member, method, caller, {.patience = patience}, responding_);
-  if (!call_) return;
-  timeout_ = stage_.world.after(patience * 2, responding_);
-  call_->send(message);
+SequentialClient::Unary* SequentialClient::ask(std::uint64_t member, kv::Method method, const std::string& message,
+                                               const Caller& caller, Duration patience) {
+  Unary& unary = calls_.emplace_back(*this);
+  open(unary.call, member, method, caller, {.patience = patience}, unary);
+  if (!unary.call) return nullptr;
+  unary.timeout = stage_.world.after(patience * 2, unary);
+  unary.call->send(message);
+  return &unary;
 }
 
 void SequentialClient::send(std::uint64_t watcher, const std::string& message) {
@@ -101,26 +104,27 @@ void SequentialClient::send(std::uint64_t watcher, const std::string& message) {
   result_ = "the stream is not open";
 }
 
-void SequentialClient::on_response() {
-  timeout_.cancel();
-  const std::optional<std::string> error = !call_->is_over() || call_->error() == "" ? "no answer" : call_->error();
+void SequentialClient::on_response(Unary& unary) {
+  unary.timeout.cancel();
+  const std::optional<std::string> error =
+      !unary.call->is_over() || unary.call->error() == "" ? "no answer" : unary.call->error();
   std::string message;
-  for (const std::string& part : call_->take_messages()) message += part;
-  call_.reset();
+  for (const std::string& part : unary.call->take_messages()) message += part;
+  unary.call.reset();
   const Instant now = stage_.world.now();
   if (error) {
     result_ = "error: " + *error;
-    if (operation_ != nullptr) stage_.history.end_failed(*operation_, *error, now);
-  } else if (login_ != 0) {
-    tokens_[login_] = decode_token(message);
-  } else if (operation_ != nullptr) {
-    std::optional<Response> response = decode_response(operation_->request, message);
+    if (unary.operation != nullptr) stage_.history.end_failed(*unary.operation, *error, now);
+  } else if (unary.login != 0) {
+    tokens_[unary.login] = decode_token(message);
+  } else if (unary.operation != nullptr) {
+    std::optional<Response> response = decode_response(unary.operation->request, message);
     if (!response) return stage_.oracles.fail({Oracle::valid_protocol, now, "a response cannot be decoded"});
     result_ = describe(*response);
-    stage_.history.end_done(*operation_, *std::move(response), now);
+    stage_.history.end_done(*unary.operation, *std::move(response), now);
   }
   if (stage_.trace.is_wanted()) stage_.trace.add(now, "client 1", result_);
-  complete();
+  if (awaits_calls_) complete();
 }
 
 void SequentialClient::await_members() {
@@ -142,6 +146,8 @@ bool SequentialClient::are_members_steady() const {
 }
 
 void SequentialClient::complete() {
+  awaits_calls_ = std::ranges::any_of(calls_, [](const Unary& unary) { return unary.call.has_value(); });
+  if (awaits_calls_) return;
   stage_.world.after((stage_.plan.disk.work_max + stage_.plan.peers.network.delay_max) * 3, completed_);
 }
 

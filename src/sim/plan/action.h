@@ -283,6 +283,8 @@ using ActionKind = Variant<Ask, Boot, PowerOff, Kill, Stop, BreakDisk, SwapDisk,
 struct Action {
   Instant at;
   ActionKind kind;
+  /// In a sequential scenario: the next action does not wait for this one. If both have one time, they share a turn.
+  bool is_later = false;
 };
 
 /// Whether the action harms a member or the network. Actions that repair something are no faults.

@@ -74,7 +74,7 @@ std::vector<std::string> settings(const Plan& plan) {
 }
 
 std::string action_line(const Action& action) {
-  return duration_text(action.at - Instant()) + " " + action_text(action.kind) + "\n";
+  return duration_text(action.at - Instant()) + " " + action_text(action.kind) + (action.is_later ? " later\n" : "\n");
 }
 
 std::string scenario_text(std::string_view about, const Plan& plan, const std::vector<Action>& actions) {
@@ -100,7 +100,10 @@ std::optional<std::vector<Action>> read_actions(std::string_view input, std::str
     const auto after = parse_duration(words.front());
     words.erase(words.begin());
     std::string reason = "it does not begin with a time";
-    const auto kind = after ? parse_action(words, reason) : std::nullopt;
+    auto kind = after ? parse_action(words, reason) : std::nullopt;
+    // A key may be called "later" too.
+    const bool is_later = after && !kind && words.size() > 1 && words.back() == "later";
+    if (is_later) kind = parse_action({words.begin(), words.end() - 1}, reason);
     if (!kind) {
       wrong = std::string(line) + ": " + reason;
       return std::nullopt;
@@ -109,7 +112,7 @@ std::optional<std::vector<Action>> read_actions(std::string_view input, std::str
       wrong = std::string(line) + ": it comes before the line above";
       return std::nullopt;
     }
-    actions.push_back({Instant() + *after, *kind});
+    actions.push_back({Instant() + *after, *kind, is_later});
   }
   return actions;
 }
@@ -329,7 +332,7 @@ std::string Story::act(const std::vector<std::string>& words) {
   if (!action) return "wrong: " + reason + "\n";
   if (!simulation_->can_perform(*action)) return "wrong: no such member or client\n";
   if (plan_.is_sequential) {
-    if (simulation_->has_played()) simulation_->play({{simulation_->now(), *action}});
+    if (simulation_->has_played()) simulation_->play({{simulation_->now(), *action, !is_waiting}});
     while (!simulation_->has_played() && step()) {
     }
     return (simulation_->has_played() ? simulation_->sequential_client().result() : "pending") + "\n";

@@ -85,13 +85,13 @@ Report Simulation::run() {
   return report();
 }
 
-void Simulation::perform(const ActionKind& action) {
+void Simulation::perform(const ActionKind& action, bool is_later) {
   ASSERT(plan_.is_scripted || plan_.origin != nullptr);
   ASSERT(can_perform(action));
   // Once the faults have ended, no new ones begin.
   if (stage_.is_final) return;
   actions_.add(world_.now(), action);
-  if (plan_.is_sequential && sequential_client_.perform(action)) return;
+  if (plan_.is_sequential && sequential_client_.perform(action, is_later)) return;
   const auto at = [](auto& list, std::uint64_t number) -> auto& { return *list[number - 1]; };
   visit(
       Overloaded{[&](const Ask& ask) { clients_.plain[ask.client]->perform(ask); },
@@ -167,10 +167,14 @@ void Simulation::on_action_completed() {
 }
 
 void Simulation::play_next() {
-  if (plan_.is_sequential) {
+  while (plan_.is_sequential) {
     if (before_each_ != nullptr) before_each_->run();
-    delay_ = world_.now() - next_action().at;
-    return perform(next_action().kind);
+    const Instant at = next_action().at;
+    delay_ = world_.now() - at;
+    perform(next_action().kind, next_action().is_later);
+    if (!next_action().is_later) return;
+    if (actions_ahead_.size() == 1 || actions_ahead_[1].at > at) return on_action_completed();
+    actions_ahead_.pop_front();
   }
   // Actions that one event executed are executed in one event again.
   while (!actions_ahead_.empty() && actions_ahead_.front().at <= world_.now()) {

@@ -65,7 +65,7 @@ class Simulation {
 
   /// Performs an action of a scenario at once. Requires: the plan is scripted but not sequential, and
   /// can_perform(action).
-  void perform(const ActionKind& action);
+  void perform(const ActionKind& action, bool is_later = false);
   /// Performs actions at their times. Requires: they are ordered by time.
   /// In a sequential scenario, an action that takes longer delays all later ones. `before_each` may change
   /// next_action().
