@@ -88,7 +88,8 @@ if part != 'threads'
     'shrink/shrink_posix.cc', 'shrink/traces_posix.cc', 'shrink/trials_posix.cc', 'main.cc',
     link_with: [sim_crowd_lib, times_lib, exit_lib], dependencies: [cli_dep, sim_dep, playback_dep, cold_dep])
   sim_shrink_lib = static_library('sim_shrink',
-    'shrink/anonymize.cc', 'shrink/draft.cc', 'shrink/excerpt.cc', 'shrink/reductions.cc', 'shrink/resolver.cc',
+    'shrink/anonymize.cc', 'shrink/draft.cc', 'shrink/excerpt.cc', 'shrink/overlap.cc', 'shrink/delays.cc',
+    'shrink/reductions.cc', 'shrink/resolver.cc',
     'shrink/set_up.cc', 'shrink/shrinker.cc', 'shrink/transcriber.cc',
     dependencies: [sim_dep, cold_dep])
   metastore_sim = executable('metastore-sim', link_whole: [hot_libs, sim_world_lib],

@@ -27,6 +27,10 @@ std::vector<Action> Draft::actions() const {
   return all;
 }
 
+bool Draft::has_races() const {
+  return !is_sequential || std::ranges::any_of(steps, [](const DraftStep& step) { return step.action.is_later; });
+}
+
 std::size_t Draft::faults() const {
   return static_cast<std::size_t>(std::ranges::count_if(steps, is_fault, &DraftStep::action));
 }

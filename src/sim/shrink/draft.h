@@ -3,6 +3,7 @@
 //
 //   seed or scenario ---------------------+-> shrinker.h -> (anonymize.h) -> resolver.h -> scenario
 //   traces -> transcriber.h -> excerpt.h -'
+//                              (overlap.h)
 #ifndef METASTORE_SIM_SHRINK_DRAFT_H_
 #define METASTORE_SIM_SHRINK_DRAFT_H_
 
@@ -21,12 +22,21 @@ struct DraftStep {
     int order = 0;
   };
 
+  /// When the member worked on the step, if others may overlap with it.
+  struct Span {
+    Instant began;
+    std::int64_t revision = 0;  ///< At `began`.
+    Instant ended;
+  };
+
   Action action;
   std::int64_t revision = 0;  ///< The recorded revision before the step. With 0, nothing is translated.
   bool makes_revision = false;
   bool is_expiry = false;   ///< It revokes a lease that expired in the recording.
   bool is_suspect = false;  ///< It belongs to the call or the turn that failed.
   std::vector<Outcome> outcomes = {};
+  std::optional<Span> span = {};
+  bool is_for_overlap = false;  ///< It is a delay, or an open call of another member. Only a race needs it.
 
   std::int64_t revision_after() const { return revision + makes_revision; }
 };
@@ -36,11 +46,16 @@ struct Draft {
   std::vector<DraftStep> steps;       ///< Neither their times nor their revisions fall.
   std::uint64_t seed = 1;             ///< For the noise of disks and networks.
   bool is_sequential = false;
+  /// The usual times of a write to the log and of a message to a peer, in a trace.
+  Duration disk_time = {};
+  Duration link_time = {};
 
   static Draft of(Plan plan, std::vector<Action> actions);
   /// None if the settings contradict each other.
   std::optional<Plan> plan() const;
   std::vector<Action> actions() const;
+  /// Whether the result of a run depends on its seed.
+  bool has_races() const;
   std::size_t faults() const;
   std::size_t events() const { return steps.size() - faults(); }
 };

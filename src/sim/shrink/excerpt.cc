@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "sim/shrink/overlap.h"
 #include "sim/shrink/reductions.h"
 
 namespace metastore::sim {
@@ -81,13 +82,15 @@ void Excerpt::cut(Draft& draft) const {
   std::vector<DraftStep> kept;
   for (std::size_t i = draft.steps.size(); i-- > 0;) {
     DraftStep& step = draft.steps[i];
-    if ((lets_leases_expire && step.is_expiry) || !selection.keeps(step)) continue;
+    if ((lets_leases_expire && step.is_expiry) || (step.is_for_overlap && !has_overlap) || !selection.keeps(step))
+      continue;
     if (Grant* grant = request_as<Grant>(step); grant != nullptr && !lets_leases_expire)
       grant->ttl_seconds = std::max(grant->ttl_seconds, lasting_ttl_seconds);
     kept.push_back(std::move(step));
   }
   std::ranges::reverse(kept);
   draft.steps = std::move(kept);
+  if (has_overlap) restore_overlap(draft);
   if (!is_cluster) keep_members(draft, 1);
   if (!has_low_limits) return;
   for (const std::string_view limit : lowered_limits) draft.settings.push_back("limit " + std::string(limit) + "=2");
@@ -96,7 +99,8 @@ void Excerpt::cut(Draft& draft) const {
 std::string Excerpt::text() const {
   return (requests == SIZE_MAX ? "all" : "the last " + std::to_string(requests)) +
          (is_narrow ? " writes to the failing keys" : " requests") + (is_cluster ? ", a cluster" : "") +
-         (has_low_limits ? ", low limits" : "") + (lets_leases_expire ? ", leases that expire" : "");
+         (has_low_limits ? ", low limits" : "") + (lets_leases_expire ? ", leases that expire" : "") +
+         (has_overlap ? ", with their overlap" : "");
 }
 
 std::vector<Excerpt> excerpts_of(const Draft& draft) {
@@ -111,6 +115,19 @@ std::vector<Excerpt> excerpts_of(const Draft& draft) {
       }
       excerpts.push_back({.requests = requests, .is_cluster = is_cluster, .lets_leases_expire = true});
     }
+  }
+  return excerpts;
+}
+
+std::vector<Excerpt> overlapping_excerpts_of(const Draft& draft) {
+  std::vector<Excerpt> excerpts;
+  for (const std::size_t requests : {32U, 256U, 2'048U}) {
+    for (const bool has_low_limits : {false, true})
+      excerpts.push_back({.requests = requests,
+                          .is_cluster = draft.plan()->members > 1,
+                          .has_low_limits = has_low_limits,
+                          .has_overlap = true});
+    if (requests >= draft.steps.size()) break;
   }
   return excerpts;
 }

@@ -24,6 +24,7 @@ struct Excerpt {
   bool has_low_limits = false;
   /// Otherwise they are revoked where the trace says, because a scenario has another pace, and may lack keep-alives.
   bool lets_leases_expire = false;
+  bool has_overlap = false;
 
   void cut(Draft& draft) const;
   std::string text() const;
@@ -31,6 +32,8 @@ struct Excerpt {
 
 /// In the order in which to try them.
 std::vector<Excerpt> excerpts_of(const Draft& draft);
+/// The same for a race. Each of these needs many attempts, so they are shorter.
+std::vector<Excerpt> overlapping_excerpts_of(const Draft& draft);
 
 }  // namespace metastore::sim
 

@@ -34,6 +34,10 @@ void round_pauses(Draft& draft, std::size_t begin, std::size_t end) {
                 [](Duration pause) { return Duration::milliseconds((pause.milliseconds() + 99) / 100 * 100); });
 }
 
+void remove_overlap(Draft& draft, std::size_t begin, std::size_t end) {
+  for (std::size_t i = begin; i < end; ++i) draft.steps[i].action.is_later = false;
+}
+
 void remove_settings(Draft& draft, std::size_t begin, std::size_t end) {
   draft.settings.erase(item_at(draft.settings, begin), item_at(draft.settings, end));
 }

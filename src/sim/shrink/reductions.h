@@ -12,6 +12,7 @@ namespace metastore::sim {
 void remove_pauses(Draft& draft, std::size_t begin, std::size_t end);
 /// Rounds the pauses up to tenths of a second.
 void round_pauses(Draft& draft, std::size_t begin, std::size_t end);
+void remove_overlap(Draft& draft, std::size_t begin, std::size_t end);
 void remove_settings(Draft& draft, std::size_t begin, std::size_t end);
 
 /// Leaves machines 1 to `left`, and moves the actions of the others to them.

@@ -1,6 +1,7 @@
 // `shrink`: makes a draft (draft.h) of a failing seed, scenario or set of traces, minimizes it, and writes a scenario.
 #include "sim/shrink/anonymize.h"
 #include "sim/shrink/excerpt.h"
+#include "sim/shrink/overlap.h"
 #include "sim/shrink/traces_posix.h"
 #include "sim/tools/action_writer_posix.h"
 #include "sim/tools/commands_posix.h"
@@ -58,6 +59,28 @@ bool find_excerpt(Draft& draft, ChildTrials& trials) {
   return true;
 }
 
+/// Searches the delays under which an excerpt fails with its overlap. Each round has twice the attempts of the last.
+bool find_race(Draft& draft, ChildTrials& trials) {
+  trials.tell("it does not fail when the calls run one after the other; searching for a race");
+  trials.restart();
+  for (std::uint64_t first = 0, attempts = 6; !trials.is_late(); first += std::exchange(attempts, attempts * 2)) {
+    for (const Excerpt& excerpt : overlapping_excerpts_of(draft)) {
+      if (trials.is_late()) break;
+      trials.tell("trying " + excerpt.text() + ", under " + std::to_string(attempts) + " sets of delays");
+      Draft cut = draft;
+      excerpt.cut(cut);
+      const auto with_delays = [first](std::size_t i, Draft& copy) { draw_delays(copy, first + i); };
+      const std::optional<std::size_t> found = trials.first_failing(cut, attempts, with_delays);
+      if (!found) continue;
+      with_delays(*found, cut);
+      draft = std::move(cut);
+      trials.restart();
+      return true;
+    }
+  }
+  return false;
+}
+
 /// Learns the revisions of a run. Actions after the violation did not cause it.
 bool find_beginning(Draft& draft, ChildTrials& trials) {
   Draft beginning = draft;
@@ -68,14 +91,21 @@ bool find_beginning(Draft& draft, ChildTrials& trials) {
   return resolved.has_value();
 }
 
-int give_up(const Failure& failure, const char* reason) {
+int give_up(const Options& options, const Failure& failure, const char* reason) {
   std::fprintf(stderr, "it is a bug (%s), but no scenario was written: %s\n", failure.name().c_str(), reason);
+  if (options.traces.empty()) return 1;
+  std::fputs(
+      "The trace itself still reproduces the bug, with the build that recorded it:\n"
+      "  `metastore-sim replay` names the event, and prints a command that stops a debugger there\n"
+      "  `metastore-sim explain` shows what happened to the call, the key or the watcher\n"
+      "  `metastore trace redact` makes a copy without values and addresses\n",
+      stderr);
   return 1;
 }
 
 int save_scenario(const Options& options, const Draft& draft, const ChildTrials& trials) {
   const Failure& failure = trials.wanted;
-  if (!trials.passes_elsewhere(draft)) return give_up(failure, "the scenario does not pass with --with");
+  if (!trials.passes_elsewhere(draft)) return give_up(options, failure, "the scenario does not pass with --with");
   const std::string about = "Minimized from " + (options.traces.empty() ? name_of(options) : "a trace") +
                             ", which failed by " + failure.name() + ":\n" + failure.message;
   if (!write_text_file(options.output_path, scenario_text(about, *draft.plan(), draft.actions()))) return 1;
@@ -114,22 +144,31 @@ int shrink_run(const Options& options) {
                failure.message.c_str());
   trials.wanted = failure;
   trials.on_smaller(draft);
-  if (!(is_trace ? find_excerpt(draft, trials) : find_beginning(draft, trials))) {
-    return give_up(failure, trials.is_late() ? "the failure did not come back in time; raise --seconds"
-                            : is_trace       ? "the failure does not come back when the calls run one after the other"
-                                             : "the run no longer fails once it is written down");
+  if (is_trace && !find_excerpt(draft, trials) && !find_race(draft, trials))
+    return give_up(options, failure,
+                   "the failure did not come back, with or without overlap; a higher --seconds tries more delays");
+  if (!is_trace && !find_beginning(draft, trials)) {
+    return give_up(options, failure,
+                   trials.is_late() ? "the failure did not come back in time; raise --seconds"
+                                    : "the run no longer fails once it is written down");
   }
   draft = shrink(std::move(draft), trials);
   if (trials.is_late()) trials.tell("out of time; a higher --seconds may give a shorter scenario");
   for (const bool keeps_shape : {false, true}) {
     Draft last = draft;
     if (is_trace) anonymize(last, keeps_shape);
+    // Other keys and values can change the delays of a race.
+    const auto with_seed = [](std::size_t i, Draft& copy) { copy.seed += i; };
+    if (is_trace && last.has_races()) {
+      trials.restart();
+      with_seed(trials.first_failing(last, 256, with_seed).value_or(0), last);
+    }
     // The second run is that of the text.
     std::optional<Draft> written = trials.resolved(last);
     if (written && trials.resolved(Draft::of(*written->plan(), written->actions())))
       return save_scenario(options, *written, trials);
   }
-  return give_up(failure, "the failure does not come back once keys, values and names are replaced");
+  return give_up(options, failure, "the failure does not come back once keys, values and names are replaced");
 }
 
 }  // namespace metastore::sim

@@ -3,6 +3,7 @@
 #include "sim/plan/words.h"
 #include "sim/run/scenario.h"
 #include "sim/shrink/anonymize.h"
+#include "sim/shrink/overlap.h"
 #include "sim/shrink/reductions.h"
 #include "sim/shrink/resolver.h"
 #include "sim/shrink/shrinker.h"
@@ -84,6 +85,47 @@ TEST_CASE("the revisions in a run are lowered when earlier writes are removed") 
     CHECK_FALSE(simulation.run().violation);
     CHECK(read == std::vector<std::int64_t>{2, 2, 3, 8});
   }
+}
+
+TEST_CASE("calls that overlapped begin in the order of their arrival, and wait only for those that had ended") {
+  Draft draft = draft_of({}, {"boot member=1", "put a value=1", "put b value=2", "range c", "range d", "wait"});
+  const auto at = [](int milliseconds) {
+    return Instant() + Duration::seconds(1) + Duration::milliseconds(milliseconds);
+  };
+  draft.steps[1].span = {at(20), 1, at(30)};
+  draft.steps[2].span = {at(10), 1, at(50)};
+  draft.steps[3].span = {at(40), 2, at(45)};
+  draft.steps[4].span = {at(60), 3, at(70)};
+  restore_overlap(draft);
+  std::string lines;
+  for (const Action& action : draft.actions()) lines += action_line(action);
+  CHECK(lines ==
+        "0s boot member=1\n"
+        "1.01s put b value=2 client=1 member=1 within=5s later\n"
+        "1.02s put a value=1 client=1 member=1 within=5s later\n"
+        "1.04s range c client=1 member=1 within=5s\n"
+        "1.06s range d client=1 member=1 within=5s\n"
+        "5s wait\n");
+}
+
+TEST_CASE("in a sequential run, an action that is marked later overlaps with the next one") {
+  const auto play = [](const std::string& lines) {
+    Plan plan = story_plan();
+    plan.is_sequential = true;
+    Simulation simulation(plan);
+    std::string wrong;
+    simulation.play(read_actions("0s boot\n" + lines + "1s range later\n", wrong).value());
+    simulation.conclude();
+    REQUIRE_FALSE(simulation.run().violation);
+    return simulation.history().operations();
+  };
+  const auto apart = play("1s put a value=1\n1s put b value=2\n");
+  CHECK(apart[1].invoked > apart[0].returned);
+  const auto together = play("1s put a value=1 later\n1s put b value=2\n");
+  CHECK(together[1].invoked == together[0].invoked);
+  // One turn has one sync.
+  CHECK(together[1].returned == together[0].returned);
+  CHECK(together[2].invoked > together[1].returned);
 }
 
 TEST_CASE("a run on fewer members keeps the actions that are possible there") {

@@ -32,7 +32,7 @@ class Shrinker {
   Shrinker(Draft draft, Trials& trials) : best_(std::move(draft)), trials_(trials) {}
 
   Draft run() {
-    best_.is_sequential ? reduce(best_.steps.size(), remove_pauses, 2) : remove_tail();
+    best_.has_races() ? remove_tail() : reduce(best_.steps.size(), remove_pauses, 2);
     remove_members();
     try_change(remove_noise);
     remove_actors();
@@ -48,10 +48,11 @@ class Shrinker {
         parts_max_ *= 8;
       } else if (size() >= before) {
         // The rest may fail only by chance. More seeds for each attempt then make it possible to remove more.
-        if (best_.is_sequential || best_.events() <= events_wanted || (seeds_min_ *= 4) > seeds_max) break;
+        if (!best_.has_races() || best_.events() <= events_wanted || (seeds_min_ *= 4) > seeds_max) break;
       }
     }
     if (!best_.is_sequential) return best_;
+    if (best_.has_races()) reduce(best_.steps.size(), remove_overlap, SIZE_MAX);
     // Twice, because a lower bound can go only after its upper bound.
     for (int i = 0; i < 2; ++i) reduce(best_.settings.size(), remove_settings, SIZE_MAX);
     for (const auto pauses : {remove_pauses, round_pauses}) reduce(best_.steps.size(), pauses, SIZE_MAX);
@@ -71,7 +72,7 @@ class Shrinker {
     // Runs with many actions take long, and vary enough by themselves.
     const std::size_t before = size();
     const std::size_t steps = best_.steps.size();
-    const std::size_t seeds = best_.is_sequential ? 1 : steps > 100 ? 2 : steps > 50 ? 4 : seeds_min_;
+    const std::size_t seeds = !best_.has_races() ? 1 : steps > 100 ? 2 : steps > 50 ? 4 : seeds_min_;
     const auto with_seed = [&](std::size_t i, Draft& draft) {
       change(i / seeds, draft);
       draft.seed += i % seeds;

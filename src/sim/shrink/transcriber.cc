@@ -72,7 +72,43 @@ std::int64_t stable_id(const explain::Dialogue::Watch& watch) {
 
 DraftStep& Transcriber::add(ActionKind action, const Call* call) {
   insert({now_, revision_, here().order + 1}, std::move(action), call != nullptr ? call->id : RequestId());
+  if (call != nullptr) steps_.back().second.span = take_span(call);
   return steps_.back().second;
+}
+
+DraftStep::Span Transcriber::take_span(const Call* call) {
+  const auto arrival = own().arrivals.extract(call != nullptr ? call->id : RequestId());
+  if (arrival) return {arrival.mapped().at, arrival.mapped().revision, now_};
+  // Another member's write that comes right after a silence has probably waited through it.
+  const std::optional<Delays::Delay>& silence = own().silence;
+  if (call == nullptr && silence && now_ < silence->ended + (silence->ended - silence->began) / 4)
+    return {silence->began, 0, now_};
+  return {now_, revision_, now_};
+}
+
+CutLinks Transcriber::isolation(std::uint64_t member) const {
+  CutLinks cut;
+  for (std::uint64_t other = 1; other <= members(); ++other) {
+    if (other != member) cut.links.insert(cut.links.end(), {{member, other}, {other, member}});
+  }
+  return cut;
+}
+
+void Transcriber::add_fault(const Replica& replica, const Delays::Delay& delay) {
+  const auto add_at = [&](Instant at, ActionKind action) {
+    DraftStep& step = add(std::move(action));
+    step.span = {at, 0, at};
+    step.is_for_overlap = true;
+  };
+  if (delay.of == Delays::Delay::Of::disk) return add_at(delay.began, StallDisk{member_, delay.ended - delay.began});
+  // The trace of a recorded leader has its restart.
+  const bool is_killed = delay.of == Delays::Delay::Of::leader;
+  if (is_killed && leader_ <= ids_.size()) return;
+  own().silence = delay;
+  // The trace does not say which end was silent. A leader that is cut off for long would not stay the leader.
+  const bool is_short = delay.ended - delay.began < replica.config().election_timeout;
+  add_at(delay.began, is_killed ? ActionKind(Kill{leader_}) : isolation(is_short ? leader_ : member_));
+  add_at(delay.ended, is_killed ? ActionKind(Boot{leader_}) : Mend());
 }
 
 void Transcriber::insert(const Place& place, ActionKind action, RequestId call) {
@@ -101,6 +137,8 @@ void Transcriber::on_anchor(Replica& replica, WallTime wall, bool was_stopped) {
   // The ids of calls repeat after a restart.
   for (auto& [order, step] : steps_) step.is_suspect = step.is_suspect && member_ != 1;
   own().unanswered.clear();
+  own().arrivals.clear();
+  if (own().incarnation != incarnation) own().delays = {};
   const bool has_gap = !own().incarnation || replica.status().applied_index > applied_;
   catch_up(replica);
   // The bug may also be in a restart before the first anchor.
@@ -143,12 +181,8 @@ void Transcriber::catch_up(const Replica& replica) {
 void Transcriber::on_snapshot(const Replica& replica) {
   const Config& config = replica.config();
   if (leader_ == member_) leader_ = member_ % members() + 1;
-  CutLinks cut;
-  for (std::uint64_t other = 1; other <= members(); ++other) {
-    if (other != member_) cut.links.insert(cut.links.end(), {{member_, other}, {other, member_}});
-  }
   insert(own().last_progress, MoveLeader{member_, leader_});
-  insert(own().last_progress, std::move(cut));
+  insert(own().last_progress, isolation(member_));
   // With low limits, the first flood fills the leader's window, and the second pushes the writes out of its log.
   insert(own().last_progress, Flood{leader_, 10});
   is_cut_ = true;
@@ -200,8 +234,11 @@ void Transcriber::begin_turn(const Replica& replica, std::span<const Input> inpu
   for (const Line& line : own().dialogue.lines()) {
     if (line.kind != Line::Kind::asked && line.kind != Line::Kind::opened) continue;
     on_stream_line(line);
-    if (!line.call->is_stream()) own().unanswered.emplace(line.call->id, *line.call);
+    if (line.call->is_stream()) continue;
+    own().unanswered.emplace(line.call->id, *line.call);
+    own().arrivals.emplace(line.call->id, here());
   }
+  for (const Delays::Delay& delay : own().delays.on_turn(replica, inputs, effects, now_)) add_fault(replica, delay);
 }
 
 void Transcriber::on_turn(const Replica& replica, std::span<const Input> inputs, const Effects& effects,
@@ -238,11 +275,13 @@ void Transcriber::on_applied(const Replica& replica, const explain::Dialogue::Ap
     *fields.member = member_;
     if (call->method != kv::Method::authenticate) fields.caller->token = token;
     step.is_suspect = is_failing(call->id);
+    step.span = take_span(call);
   }
   // A scenario lacks the race that causes this error.
   if (command->entry.index <= applied_ || command->error == ErrorCode::auth_old_revision) return;
   if (DraftStep* step = add_entry(replica, command->entry, call)) {
     step->makes_revision = command->revision.value() > revision_;
+    if (!step->span) step->span = take_span(call);
     if (call == nullptr) unclaimed_[command->entry.index] = steps_.size() - 1;
   }
   revision_ = command->revision.value();
@@ -375,11 +414,23 @@ DraftStep* Transcriber::add_request(const Replica& replica, kv::Method method, B
   return &step;
 }
 
+void Transcriber::add_unfinished(const Replica& replica) {
+  for (const Delays::Delay& delay : own().delays.unfinished(replica, now_)) add_fault(replica, delay);
+  if (member_ == 1) return;
+  for (const auto& [id, call] : own().unanswered) {
+    const Caller caller{call.caller.kind == auth::Caller::Kind::member ? Caller().user : call.user};
+    if (DraftStep* step = add_request(replica, call.method, call.request.view(), caller, &call))
+      step->is_for_overlap = true;
+  }
+}
+
 Draft Transcriber::finish(const Replica& replica) {
   for (const auto& [id, call] : own().unanswered)
     add_request(replica, call.method, call.request.view(), caller_of(call), &call);
   for (std::size_t i = turn_begin_; i < steps_.size() && failing_call_ == RequestId(); ++i)
     steps_[i].second.is_suspect = true;
+  for (member_ = ids_.size(); member_ >= 1; --member_) add_unfinished(replica);
+  member_ = 1;
   // The timer that failed may be due a little later in the scenario.
   wait(replica.config().request_timeout());
   sort_stably(steps_,
@@ -387,6 +438,8 @@ Draft Transcriber::finish(const Replica& replica) {
   Plan plan = recorded_plan(replica.config());
   plan.members = members();
   Draft draft = Draft::of(plan, {});
+  draft.disk_time = std::max(own().delays.disk_time(), plan.disk.work_max);
+  draft.link_time = std::max(own().delays.link_time(), plan.peers.network.delay_max);
   for (std::uint64_t member = 1; member <= members(); ++member) draft.steps.push_back({{Instant(), Boot{member}}, 1});
   Instant at;
   for (auto& [order, step] : steps_) {

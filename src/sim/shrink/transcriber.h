@@ -1,6 +1,7 @@
 // Writes the traces of a cluster down as one draft. Writes come from the applied entries, so those of unrecorded
 // members are included. Reads and streams come from each member's dialogue. An election becomes a leadership transfer,
-// and a snapshot becomes a partition. Calls that overlapped are put one after the other.
+// and a snapshot becomes a partition. Calls that overlapped are put one after the other. Each also keeps its span, and
+// each delay becomes a fault, so that overlap.h can restore a race.
 #ifndef METASTORE_SIM_SHRINK_TRANSCRIBER_H_
 #define METASTORE_SIM_SHRINK_TRANSCRIBER_H_
 
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "explain/dialogue.h"
+#include "sim/shrink/delays.h"
 #include "sim/shrink/draft.h"
 
 namespace metastore::sim {
@@ -51,6 +53,9 @@ class Transcriber {
     Place last_progress;  ///< When it last applied an entry, with its own revision.
     std::map<RequestId, Call> unanswered;
     std::map<RequestId, Stream> streams;
+    std::map<RequestId, Place> arrivals;  ///< Of the unary calls that have no step yet.
+    Delays delays;
+    std::optional<Delays::Delay> silence;  ///< The last delay of its links.
   };
 
   /// Makes the replica's member the current one.
@@ -66,6 +71,12 @@ class Transcriber {
   DraftStep& add(ActionKind action, const Call* call = nullptr);
   void insert(const Place& place, ActionKind action, RequestId call = {});
   void begin_turn(const Replica& replica, std::span<const Input> inputs, const Effects& effects, WallTime wall);
+  /// From the arrival of the call until now. Without a call, or for a stream, it is one moment.
+  DraftStep::Span take_span(const Call* call);
+  void add_fault(const Replica& replica, const Delays::Delay& delay);
+  /// The delays and the calls of the current member that have not ended.
+  void add_unfinished(const Replica& replica);
+  CutLinks isolation(std::uint64_t member) const;
   void wait(Duration time);
   /// Adds what the replica has beyond the steps so far.
   void catch_up(const Replica& replica);

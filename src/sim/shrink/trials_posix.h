@@ -37,7 +37,9 @@ class ChildTrials final : public Trials {
   /// Runs it once, and returns its translated actions with this run's revisions. None unless it fails in the same way.
   std::optional<Draft> resolved(Draft draft);
   std::optional<std::size_t> first_failing(Draft& draft, std::size_t count, const Change& change) override;
-  bool is_late() const override { return seconds() >= seconds_max_; }
+  bool is_late() const override { return seconds() >= late_at_; }
+  /// Grants the whole time again.
+  void restart() { late_at_ = seconds() + seconds_max_; }
   void on_smaller(const Draft& draft) override;
 
   /// Whether it passes with the simulator of --with, if one was given. Requires: it is resolved.
@@ -52,6 +54,7 @@ class ChildTrials final : public Trials {
   const Options& options_;
   const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
   const int seconds_max_ = static_cast<int>(options_.seconds.value_or(300));
+  double late_at_ = seconds_max_;
   int run_seconds_max_ = 20;
   std::size_t runs_ = 0;
 };
