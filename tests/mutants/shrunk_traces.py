@@ -2,6 +2,7 @@
 and runs the scenario with and without the mutant. Requires: build/gcc."""
 
 import argparse
+import concurrent.futures
 import contextlib
 import http.client
 import re
@@ -23,6 +24,8 @@ MUTANTS = ["MV4", "MV10", "WA7", "LE12", "WA10", "WA30", "MV7", "MV9", "MV12", "
            "LE2", "LE6", "OWN23", "AU5-nested", "AU5-lease", "AU6"]
 # So was this one, before the shrinker took several traces. They need a SIGKILL, an election or a snapshot.
 IN_A_CLUSTER = ["AU2", "ST2", "ST21", "LE16", "AU12", "WA1-told"]
+# These need calls that overlap, or a late peer.
+RACES = ["WA35", "WA4", "TX17", "TX18", "RS31-forwarded"]
 ON_A_FOLLOWER = "MV10-compacted-revision-read"
 ACTIONS_MAX = 30
 SHARE_MIN = 0.75
@@ -41,7 +44,9 @@ def record(mutant: str, folder: Path, seed: int = 1) -> None:
         # This forces a checkpoint, so that the mutant does not apply those entries again at its start.
         assert etcdctl(member.endpoint, "--command-timeout=60s", "defrag", seconds=90)[0] == 0
         load.enable_auth()
-        member.arguments, member.environment = [], {"METASTORE_MUTANT": mutant}
+        # Without this limit, a stalled watcher would outlive the compaction.
+        member.arguments = ["--limits=watch_pinned_bytes_max=0"]
+        member.environment = {"METASTORE_MUTANT": mutant}
         try:
             for compacts in (False, True):
                 member.terminate()
@@ -127,6 +132,44 @@ def record_cluster(mutant: str, folder: Path, seed: int = 1) -> None:
             save(member, folder / member.name)
 
 
+def record_race(mutant: str, folder: Path, seed: int = 1) -> None:
+    """Many clients work at once, beside watchers and with values on disk. Then the leader is suspended twice: briefly,
+    and for longer than an election."""
+    cluster = Cluster(str(SHARED / "metastore"), arguments=["--value-cache-bytes=20000"])
+    for member in cluster.members:
+        member.environment = {"METASTORE_MUTANT": mutant}
+    loads = [Load(seed + number) for number in range(4)]
+
+    def watch_often(load: Load) -> None:
+        for _ in range(300):
+            load.follow(load.open_watch({"create_request": prefix(f"/{SECRET}/") | {"prev_kv": True}},
+                                        {"progress_request": {}}))
+
+    with cluster, contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor() as pool:
+        leader = cluster.leader()
+        follower = next(member for member in cluster.members if member is not leader)
+        for load, member in zip(loads, (leader, leader, follower, follower), strict=True):
+            stack.enter_context(contextlib.closing(load)).connect(member.endpoint)
+        for _ in range(200):
+            loads[0].update(1000)
+        # A checkpoint lets the cache drop those values.
+        time.sleep(1.2)
+        # The mutant may crash a member, so the errors of these calls are left unread.
+        concurrent.futures.wait([pool.submit(loads[0].crowd, 2000, 20), pool.submit(watch_often, loads[1])])
+        for seconds in (0.7, 3):
+            leader.signal(signal.SIGSTOP)
+            calls = [pool.submit(loads[2].put), pool.submit(loads[3].get)]
+            time.sleep(seconds)
+            leader.signal(signal.SIGCONT)
+            concurrent.futures.wait(calls)
+        # The recorder writes its last block.
+        time.sleep(0.5)
+        folder.mkdir()
+        for member in cluster.members:
+            member.kill()
+            save(member, folder / member.name)
+
+
 def save(member: Server, folder: Path) -> None:
     subprocess.run([member.binary, "trace", "save", folder, "--data-dir", member.data_directory], check=True,
                    stdout=subprocess.DEVNULL)
@@ -157,7 +200,8 @@ def shrink(mutant: str, trace: Path) -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("mutants", nargs="*", default=MUTANTS + IN_A_CLUSTER, help="the first words of their names")
+    parser.add_argument("mutants", nargs="*", default=MUTANTS + IN_A_CLUSTER + RACES,
+                        help="the first words of their names")
     parser.add_argument("--seed", type=int, default=1, help="of the load")
     arguments = parser.parse_args()
     names = [one.name for word in arguments.mutants for one in all_variants() if f"{one.name}-".startswith(f"{word}-")]
@@ -167,8 +211,10 @@ def main() -> None:
     folder.mkdir()
     shrunk = 0
     for name in names:
-        is_in_cluster = any(name.startswith(f"{word}-") for word in IN_A_CLUSTER)
-        recorder = record_cluster if is_in_cluster else record_follower if name == ON_A_FOLLOWER else record
+        recorder = record_follower if name == ON_A_FOLLOWER else record
+        for words, special in ((IN_A_CLUSTER, record_cluster), (RACES, record_race)):
+            if any(name.startswith(f"{word}-") for word in words):
+                recorder = special
         recorder(name, folder / name, arguments.seed)
         result = shrink(name, folder / name)
         print(f"{name}: {result}", flush=True)
