@@ -55,10 +55,10 @@ LogIndex Log::newest_not_above(LogIndex limit, Term term) const {
   return std::min(std::max(limit, compacted_index_), newest);
 }
 
-std::vector<Entry> Log::slice(LogIndex first, std::uint64_t bytes_max) const {
+std::vector<Entry> Log::slice(LogIndex first, LogIndex last, std::uint64_t bytes_max) const {
   std::vector<Entry> entries;
   std::uint64_t bytes = 0;
-  for (LogIndex index = first; index <= last_index(); index = index.next()) {
+  for (LogIndex index = first; index <= last; index = index.next()) {
     const Entry& next = entry(index);
     bytes += size_bytes(next);
     if (!entries.empty() && bytes > bytes_max) break;

@@ -50,8 +50,8 @@ class Log {
   bool matches(LogIndex index, Term term) const;
   /// The newest index up to `limit` whose term is at most `term`; compacted() if there is none in memory.
   LogIndex newest_not_above(LogIndex limit, Term term) const;
-  /// Entries from `first` on, up to `bytes_max` in all. The first one is returned even if it is larger.
-  std::vector<Entry> slice(LogIndex first, std::uint64_t bytes_max) const;
+  /// Entries from `first` to `last`, up to `bytes_max` in all. The first one is returned even if it is larger.
+  std::vector<Entry> slice(LogIndex first, LogIndex last, std::uint64_t bytes_max) const;
 
   /// The spilled entries from `first` on that fit into one message. Requires: floor() < first <= compacted().
   LogRead read_from(LogIndex first, MemberId peer) const;

@@ -147,10 +147,11 @@ TEST_CASE("the newest entry that may agree is found by its term") {
 TEST_CASE("a slice has at least one entry and otherwise stays within its limit of bytes") {
   Log log(LogIndex(), Term(), {});
   for (std::uint64_t index = 1; index <= 4; ++index) log.append(entry(index, 1, 100));
-  CHECK(log.slice(LogIndex(1), 1).size() == 1);
-  CHECK(log.slice(LogIndex(1), 2 * size_bytes(log.entry(LogIndex(1)))).size() == 2);
-  CHECK(log.slice(LogIndex(3), 1'000'000).size() == 2);
-  CHECK(log.slice(LogIndex(5), 1'000'000).empty());
+  CHECK(log.slice(LogIndex(1), log.last_index(), 1).size() == 1);
+  CHECK(log.slice(LogIndex(1), log.last_index(), 2 * size_bytes(log.entry(LogIndex(1)))).size() == 2);
+  CHECK(log.slice(LogIndex(3), log.last_index(), 1'000'000).size() == 2);
+  CHECK(log.slice(LogIndex(1), LogIndex(3), 1'000'000).size() == 3);
+  CHECK(log.slice(LogIndex(5), log.last_index(), 1'000'000).empty());
 }
 
 }  // namespace

@@ -60,7 +60,8 @@ void inform_removed(State& state, Output& out) {
   leading.informs_removed_until = state.now + state.config.heartbeat_interval;
   send(state, member,
        AppendRequest{state.term, next.previous(), state.log.term_at(next.previous()),
-                     state.log.slice(next, state.config.limits.append_message_bytes_max), state.commit},
+                     state.log.slice(next, state.log.last_index(), state.config.limits.append_message_bytes_max),
+                     state.commit},
        state.vote_write, out);
 }
 
@@ -146,14 +147,17 @@ void send_to(State& state, MemberId id, Peer& peer, Output& out) {
   peer.progress.on_compacted(state.log.floor());
   if (peer.is_owed) check_for_loss(state, id, peer, out);
   const std::uint64_t window = state.config.limits.append_window_bytes_max;
+  // A learner gets only committed entries, so that it never refuses its vote to every running voter
+  // (decisions: Learners get only committed entries).
+  const LogIndex last = is_voter(state.conf(), id) ? state.log.last_index() : state.commit;
   bool has_sent = false;
-  while (peer.progress.next_index() <= state.log.last_index() && peer.progress.can_send_entries(window)) {
+  while (peer.progress.next_index() <= last && peer.progress.can_send_entries(window)) {
     if (const LogIndex next = peer.progress.next_index(); next <= state.log.compacted()) {
       if (std::exchange(peer.reading, next) != next) out.log_reads.push_back(state.log.read_from(next, id));
       break;
     }
     send_append(state, id, peer,
-                state.log.slice(peer.progress.next_index(), state.config.limits.append_message_bytes_max), out);
+                state.log.slice(peer.progress.next_index(), last, state.config.limits.append_message_bytes_max), out);
     has_sent = true;
   }
   const bool has_news = peer.commit_sent < state.commit && peer.progress.can_send_entries(window);
