@@ -30,8 +30,9 @@ RESTORED_REVISION = "metastore/restored-revision"
 RESTORE_UNFINISHED = "metastore/restore-unfinished"
 REVISION_BUMP = 1_000_000_000
 OPEN_WARNING = """WARNING: authentication is off in this backup, so everyone is served, in spite of rootPassword.
-To enable it, run these commands, and enter the password of the secret:
+To enable it, run these commands, and enter the password of the secret. The first fails if root exists:
   etcdctl user add root
+  etcdctl user passwd root
   etcdctl user grant-role root root
   etcdctl auth enable"""
 
