@@ -82,8 +82,8 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
 
   /// Its share of a turn: requests that wait, then up to `bytes_max` of what has arrived. Returns the cost in bytes.
   std::uint64_t read_share(std::uint64_t bytes_max);
-  /// So many of its bytes count as one toward a turn's limit, because the body of a large request is only copied. If it
-  /// counted in full, it would starve beside large responses, of which a turn writes megabytes.
+  /// Divisor for the bytes that are charged to a turn's read limit. The body of a large request is only copied. Charged
+  /// in full, the request would starve beside large responses, of which a turn writes megabytes.
   std::uint64_t read_discount() const { return account_.reserved_bytes() > 0 ? 32 : 1; }
   /// Whether something waits for the next share.
   bool has_unread() const;

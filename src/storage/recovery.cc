@@ -184,7 +184,7 @@ class MemoryForecast final : public port::RowVisitor {
   explicit MemoryForecast(const Limits& limits) : limits_(limits) {}
 
   StorageStatus log(port::Engine& engine, port::Logger& logger) {
-    // No record needs more than eight times its row. That spares most starts this pass.
+    // Skip the scan if eight times the file's size fits in memory. No record needs more than eight times its row.
     const bool surely_fits = 8 * engine.file_bytes() <= Memory(limits_).kept_max();
     if (const StorageStatus status = surely_fits ? Done{} : engine.read(Table::records, *this); !status) return status;
     EachRow add_lease([this](BytesView, BytesView) -> StorageStatus {

@@ -37,7 +37,7 @@ bool is_private(const HttpRequest& request, const SessionOptions& options) {
   return request.target.starts_with(accounting_path) || (options.serves_console && is_console_path(request.target));
 }
 
-/// A page's GET to its own origin has no Origin. So after DNS rebinding, only the Host tells it from that of curl.
+/// A browser's same-origin GET has no Origin header, so only the Host header reveals DNS rebinding.
 bool is_private_host(const HttpRequest& request, const SessionOptions& options) {
   if (is_vouched(host_of(request), options)) return true;
   // No page can set a header that begins with Sec-. `metastore top` sends this one.

@@ -35,10 +35,10 @@ std::uint64_t rewritten_bytes(const mvcc::Store&, const Body&, std::uint64_t = 0
 
 /// dbSizeInUse. It depends only on applied entries, so it is equal on all members.
 std::uint64_t size_in_use(const Applier& applier);
-/// What of the state cannot leave memory.
+/// The bytes of the state that must stay in memory.
 std::uint64_t resident_bytes(const Applier& applier, bool has_engine);
 inline constexpr std::uint64_t resident_bytes_a_lease = 192;
-/// Whether leases take more than a quarter of that.
+/// Whether leases take more than a quarter of the resident bytes.
 bool is_filled_by_leases(const Applier& applier);
 
 }  // namespace metastore::kv

@@ -29,7 +29,7 @@ void ReadServer::run(Instant now, Effects& effects) {
     state_.holds.release({mvcc::Holder::Kind::read, read.key});
     if (state_.applier->is_half_applied() &&
         (method == kv::Method::lease_time_to_live || method == kv::Method::lease_leases)) {
-      // The keys of leases would show that entry. Another round waits for it.
+      // Defer the read to another round, because a lease's keys would expose the half-applied entry.
       calls_.reads.gather(std::move(read));
     } else if (parts_.quotas.holds(read.key)) {
       decide_write(now, read, effects);

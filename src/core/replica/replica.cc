@@ -173,7 +173,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   // Only a new start can load the former store again.
   effects.lacks_store = !state_.has_store && (!parts_.snapshots.is_receiving() || state_.is_leader() ||
                                               parts_.snapshots.received_bytes() > state_.memory.usable());
-  // They are not saved, so none may wait for the next turn.
+  // Resignations are not saved state, so emit them in this turn.
   effects.resignations = std::exchange(state_.raft_output.resignations, {});
   effects.wake_at = wake_at(now);
   if (trail_) last_trail_ = std::exchange(*trail_, {});

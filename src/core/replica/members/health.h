@@ -49,7 +49,7 @@ class Health {
   void on_applied(Waiting::Key key) {
     if (large_write_ && large_write_->first == key) large_write_.reset();
   }
-  /// The peer's process has probably exited. That the next one does not serve at once is no sickness.
+  /// The peer's process has probably exited. Forgets its history, so that its restart does not count as sickness.
   void on_unreachable(MemberId peer) { histories_.erase(peer); }
   void on_stopping() { is_stopping_ = true; }
   /// Applies the rule for clients and reports, at the end of a turn.
@@ -103,7 +103,7 @@ class Health {
   void direct_clients(Instant now, Effects& effects);
   void try_hand_over(Instant now, const Followers& followers);
 
-  /// Of the clients that are sent away.
+  /// Closes the streams that no longer work, while clients are sent away.
   void end_failed_streams(Instant now, Effects& effects);
   void rate(Instant now, const PeerReported& event, bool keeps_up);
 
@@ -145,7 +145,7 @@ class Health {
   Instant leaderless_since_ = Instant::never();
   std::optional<Instant> left_out_at_;  ///< When the link to the leader was last seen to lose large packets.
   std::optional<std::pair<Waiting::Key, Instant>> large_write_;  ///< Proposed after such a loss, and not applied.
-  bool loses_writes_ = false;                                    ///< It was more than one loss.
+  bool loses_writes_ = false;                                    ///< The link has repeatedly lost large writes.
   bool is_away_ = false;
   bool is_stale_ = false;
   Instant checks_streams_at_;
