@@ -96,7 +96,7 @@ inline constexpr std::uint64_t no_bound = std::uint64_t{1} << 40;
   X(watchers_bytes_max, no_bound, "bytes", "keys and positions of all watchers; beyond it new watchers are canceled")  \
   X(watchers_freed_a_step, 1'000, "watchers", "watchers of closed streams that are freed in one step")                 \
   X(watch_pinned_bytes_max, 134'217'728, "bytes",                                                                      \
-    "compacted history kept for watchers that were up to date; beyond it the last are canceled; 0: none")              \
+    "compacted history kept for watchers that were up to date; beyond it those furthest behind are canceled; 0: none") \
   X(watch_catch_up_records, 1'000, "records", "history read for lagging watchers in one step")                         \
   X(watch_responses_a_step, 1'000, "responses", "live responses to a stream in one step; beyond it they are merged")   \
   X(watch_response_bytes, 262'144, "bytes",                                                                            \
