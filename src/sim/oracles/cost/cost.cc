@@ -27,6 +27,8 @@ void CostOracle::on_input(const Input& input) {
   if (holds_alternative<ClientRequest>(event) || holds_alternative<StreamRequest>(event) ||
       holds_alternative<StreamOpened>(event) || (envelope != nullptr && is_request(envelope->message)))
     ++run_.spell.work, ++run_.spell.reads;
+  if (const auto* reported = get_if<PeerReported>(&event))
+    run_.may_test_disk = run_.may_test_disk || reported->report.is_blocked || !reported->report.probed.empty();
   if (const auto* written = get_if<LogWritten>(&event)) check_group_commit(written->id);
   if (holds_alternative<ImageInstalled>(event)) run_.engine = {};
   if (const auto* opened = get_if<StreamOpened>(&event)) run_.engine.demands += opened->method == kv::Method::snapshot;
@@ -36,6 +38,7 @@ void CostOracle::on_turn(const ReplicaStatus& status, const Effects& effects, bo
   const raft::Raft& raft = subject_.replica().raft();
   for (LogIndex at = std::max(run_.applied, raft.compacted_index()); at < status.applied_index; at = at.next())
     run_.engine.entries_bytes += entry_head_bytes + raft.entry(at.next()).data.size();
+  run_.engine.applying_turns += run_.applied != status.applied_index;
   run_.applied = status.applied_index;
   const Revision compacted = subject_.replica().store().compact_revision();
   run_.engine.demands += effects.defragment || std::exchange(run_.engine.compacted, compacted) != compacted;
@@ -62,7 +65,8 @@ void CostOracle::check_checkpoint(const Checkpoint& checkpoint) {
   const std::uint64_t records = config().checkpoint_records;
   const auto intervals = static_cast<std::uint64_t>((subject_.loop->now() - *engine.since).nanoseconds() /
                                                     config().checkpoint_interval.nanoseconds());
-  const std::uint64_t due = engine.demands + intervals + weight / config().limits.checkpoint_bytes +
+  const std::uint64_t due = engine.demands + std::min(intervals, engine.applying_turns) +
+                            weight / config().limits.checkpoint_bytes +
                             (records == 0 ? 0 : weight / entry_head_bytes / records);
   demand(++engine.checkpoints, 2 * due, "checkpoints");
   // Each checkpoint has the applied index. Users, roles and members are written whole.
@@ -83,9 +87,10 @@ void CostOracle::check_syncs(const Effects& effects) {
     run_.unsynced_bytes += bytes;
     run_.spell.work += write.append.size();
     const raft::HardState former = std::exchange(run_.hard_state, write.hard_state.value_or(run_.hard_state));
-    const bool only_commits = write.append.empty() && !write.mark && former.term == run_.hard_state.term &&
-                              former.vote == run_.hard_state.vote && former.commit < run_.hard_state.commit;
-    needs_sync = needs_sync || !only_commits || former.commit < subject_.replica().raft().conf_index();
+    const bool has_vote = former.term != run_.hard_state.term || former.vote != run_.hard_state.vote;
+    const bool commits_change = former.commit < subject_.replica().raft().conf_index();
+    needs_sync = needs_sync || !write.append.empty() || write.mark || has_vote || commits_change ||
+                 std::exchange(run_.may_test_disk, false);
     run_.written_bytes += bytes;
   }
   run_.syncs_allowed += needs_sync;

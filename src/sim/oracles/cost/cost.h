@@ -47,6 +47,7 @@ class CostOracle {
     std::optional<Instant> since = {};
     std::uint64_t stored_before = 0;  ///< All that the store had ever held by then.
     std::uint64_t entries_bytes = 0;
+    std::uint64_t applying_turns = 0;  ///< An interval without an entry needs no checkpoint.
     std::uint64_t freed_before = 0;
     std::uint64_t demands = 2;  ///< Backups, defragmentations and compactions. Each may begin with a checkpoint.
     Revision compacted = {};
@@ -58,6 +59,7 @@ class CostOracle {
     Engine engine = {};
     std::uint64_t syncs_allowed = 0;
     std::uint64_t written_bytes = 0;
+    bool may_test_disk = false;  ///< A peer has reported a blocked link, so a write without content may follow.
     raft::HardState hard_state = {};
     std::deque<Write> unsynced = {};
     std::uint64_t unsynced_bytes = 0;
