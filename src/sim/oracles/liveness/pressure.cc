@@ -47,6 +47,7 @@ void Pressure::on_turn(const Effects& effects) {
   if (subject_.plan.limits.memory_bytes_max >= no_bound) return;
   const std::uint64_t before = std::exchange(run_.last_room_percent, room_percent());
   run_.room_percent = std::min(before, run_.last_room_percent);
+  run_.room_percent_max = std::max(before, run_.last_room_percent);
   run_.may_lack_store = std::exchange(run_.was_staging, run_.is_staging) || run_.is_staging;
 }
 

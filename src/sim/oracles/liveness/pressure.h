@@ -30,6 +30,8 @@ class Pressure {
   Instant unread_requests_at() const;
   /// Whether the store can have left less than `percent` of its room, in this turn.
   bool may_be_full(std::uint64_t percent = 0) const { return run_.room_percent <= percent; }
+  /// Whether it has left at most a twentieth, before and after this turn. New records may use the gaps.
+  bool is_nearly_full() const { return run_.room_percent_max <= 5 && run_.gap_bytes == 0; }
   /// Whether the member can have freed its store for a snapshot, in this turn.
   bool may_lack_store() const { return run_.may_lack_store; }
 
@@ -47,6 +49,7 @@ class Pressure {
     std::uint64_t gap_bytes = 0;
     std::uint64_t last_room_percent = 100;
     std::uint64_t room_percent = 100;
+    std::uint64_t room_percent_max = 100;
     bool is_staging = false;  ///< A snapshot was offered, and none was installed since.
     bool was_staging = false;
     bool may_lack_store = false;

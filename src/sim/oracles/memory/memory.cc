@@ -27,6 +27,7 @@ void MemoryOracles::on_input(const Input& input) {
 
 void MemoryOracles::on_turn(const Effects& effects) {
   check_total();
+  if (subject_.plan.uses_sockets) check_report();
   const auto& queue = subject_.replica().calls().scheduler.queue();
   std::erase_if(run_.waits, [&](const auto& wait) { return !queue.contains({wait.first, wait.second.ticket}); });
   for (const Chunk& chunk : effects.chunks) {
@@ -73,6 +74,16 @@ void MemoryOracles::check_pools(const Effects& effects) {
   check("the use 'calls'", calls.held_bytes());
   if (!frees_watchers) check("the use 'watchers'", subject_.replica().memory().charged(Use::watchers));
   check("the use 'reads'", calls.large_answers.held_bytes());
+}
+
+void MemoryOracles::check_report() {
+  const PoolLevel& real = subject_.member->gateway().budget().level(api::Pool::answers);
+  const std::tuple level(real.size, real.held, run_.answers_bytes);
+  if (std::exchange(run_.level, level) != level) run_.level_since = subject_.world.now();
+  const bool has_lasted =
+      subject_.world.now() > std::max(run_.level_since, subject_.steady_since) + Duration::milliseconds(5);
+  if (has_lasted && real.is_short() != PoolLevel{real.size, run_.answers_bytes}.is_short())
+    fail(Oracle::waits_for_credit, "the replica is not told that the memory for responses has crossed its mark");
 }
 
 void MemoryOracles::check_total() {

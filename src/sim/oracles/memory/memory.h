@@ -4,6 +4,7 @@
 
 #include <map>
 #include <set>
+#include <tuple>
 
 #include "sim/oracles/subject.h"
 
@@ -35,10 +36,15 @@ class MemoryOracles {
     std::set<std::uint64_t> full;
     std::uint64_t answers_bytes = 0;
     bool was_fetched = false;
+    std::tuple<std::uint64_t, std::uint64_t, std::uint64_t>
+        level;  ///< The size of that pool, its bytes, and the reported ones.
+    Instant level_since;
     std::map<std::uint64_t, Wait> waits;
   };
 
   void check_total();
+  /// The gateway must tell the replica when the memory for responses becomes short, or has room again.
+  void check_report();
   void check_pools(const Effects& effects);
   bool lacks_credit(std::uint64_t connection) const;
   void check_reply(const Reply& reply, std::uint64_t free_bytes);
