@@ -39,7 +39,8 @@ api_dep = declare_dependency(link_with: api_lib, dependencies: [base_dep, kv_dep
 if part == 'all' or part == 'checked'
   subdir('testing')
   test('api', executable('api_test',
-    'accounting/ledger_test.cc', 'budget_test.cc', 'calls/call_counts_test.cc', 'deadlines_test.cc', 'fairness_test.cc',
+    'accounting/ledger_test.cc', 'budget_test.cc', 'calls/call_counts_test.cc',
+  'calls/log_queue_test.cc', 'deadlines_test.cc', 'fairness_test.cc',
     'gateway_test.cc', 'grpc/grpc_test.cc', 'hostile_bytes_test.cc', 'http/http1_session_test.cc',
     'http2/header_decoder_test.cc', 'http2/http2_client_test.cc', 'http2/http2_exchanges_test.cc',
     'http2/http2_limits_test.cc', 'http2/http2_session_test.cc', 'http2/transport_test.cc',
