@@ -11,9 +11,10 @@ std::vector<Delays::Delay> Delays::on_turn(const Replica& replica, std::span<con
   const MemberId leader = replica.raft().leader();
   for (const Input& input : inputs) {
     if (const auto* written = get_if<LogWritten>(&input.event); written != nullptr && !unwritten_.empty()) {
-      const Instant began = std::max(unwritten_.front().second, std::exchange(written_at_, now));
+      const Instant idle_since = std::exchange(written_at_, now);
+      const Instant began = std::max(unwritten_.front().second, idle_since);
       writes_.push_back(now - began);
-      if (is_long(replica, now - began)) ended.push_back({Delay::Of::disk, began, now});
+      if (is_long(replica, now - began)) ended.push_back({Delay::Of::disk, began, now, idle_since});
       std::erase_if(unwritten_, [&](const auto& write) { return write.first <= written->id; });
     }
     const auto* refused = get_if<PeerUnreachable>(&input.event);
@@ -45,7 +46,7 @@ std::vector<Delays::Delay> Delays::unfinished(const Replica& replica, Instant no
   // The scenario may need a little longer to fail.
   const Instant end = now + replica.config().request_timeout();
   if (!unwritten_.empty() && is_long(replica, now - std::max(unwritten_.front().second, written_at_)))
-    open.push_back({Delay::Of::disk, unwritten_.front().second, end});
+    open.push_back({Delay::Of::disk, std::max(unwritten_.front().second, written_at_), end, written_at_});
   if (leader_gone_at_) open.push_back({Delay::Of::leader, *leader_gone_at_, end});
   if (heard_at_ && is_long(replica, now - *heard_at_)) open.push_back({Delay::Of::links, *heard_at_, end});
   return open;

@@ -25,6 +25,7 @@ class Delays {
     Of of = Of::disk;
     Instant began;
     Instant ended;
+    Instant idle_since = {};  ///< When the disk had finished its former write.
   };
 
   /// After the turn was stepped. `now` is by the clock of the scenario. Returns the delays that have ended in this
@@ -39,9 +40,7 @@ class Delays {
 
  private:
   static Duration median(std::vector<Duration> times);
-  static bool is_long(const Replica& replica, Duration time) {
-    return time > replica.config().heartbeat_interval * 5 / 2;
-  }
+  static bool is_long(const Replica& replica, Duration time) { return time > replica.config().heartbeat_interval * 2; }
 
   std::deque<std::pair<LogWriteId, Instant>> unwritten_;
   Instant written_at_;

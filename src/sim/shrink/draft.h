@@ -36,7 +36,8 @@ struct DraftStep {
   bool is_suspect = false;  ///< It belongs to the call or the turn that failed.
   std::vector<Outcome> outcomes = {};
   std::optional<Span> span = {};
-  bool is_for_overlap = false;  ///< It is a delay, or an open call of another member. Only a race needs it.
+  std::optional<CutLinks> other_cut = {};  ///< The trace does not say which end of a link was silent.
+  bool is_for_overlap = false;             ///< It is a delay, or an open call of another member. Only a race needs it.
 
   std::int64_t revision_after() const { return revision + makes_revision; }
 };

@@ -120,13 +120,16 @@ std::vector<Excerpt> excerpts_of(const Draft& draft) {
 }
 
 std::vector<Excerpt> overlapping_excerpts_of(const Draft& draft) {
+  const bool has_leases = std::ranges::any_of(draft.steps, [](const DraftStep& step) {
+    const auto* ask = get_if<Ask>(&step.action.kind);
+    return ask != nullptr && holds_alternative<Grant>(ask->request);
+  });
   std::vector<Excerpt> excerpts;
   for (const std::size_t requests : {32U, 256U, 2'048U}) {
-    for (const bool has_low_limits : {false, true})
-      excerpts.push_back({.requests = requests,
-                          .is_cluster = draft.plan()->members > 1,
-                          .has_low_limits = has_low_limits,
-                          .has_overlap = true});
+    const Excerpt plain{.requests = requests, .is_cluster = draft.plan()->members > 1, .has_overlap = true};
+    excerpts.push_back(plain);
+    excerpts.emplace_back(plain).has_low_limits = true;
+    if (has_leases) excerpts.emplace_back(plain).lets_leases_expire = true;
     if (requests >= draft.steps.size()) break;
   }
   return excerpts;

@@ -12,6 +12,8 @@ void restore_overlap(Draft& draft) {
     if (!step.span) continue;
     step.action.at = step.span->began;
     step.revision = step.span->revision;
+    // The member's own timeout must be able to come first.
+    if (auto* ask = get_if<Ask>(&step.action.kind)) ask->patience = usual_patience * 3;
   }
   sort_stably(draft.steps, [](const DraftStep& step) { return step.action.at; });
   // A stream's request has no end of its own. It is at work for as long as a write.
@@ -21,14 +23,16 @@ void restore_overlap(Draft& draft) {
     DraftStep& step = draft.steps[i];
     DraftStep& next = draft.steps[i + 1];
     next.revision = std::max(next.revision, step.revision);
-    if (!step.span) continue;
-    busy_until = std::max({busy_until, step.span->ended, step.action.at + settles});
+    if (step.span) busy_until = std::max({busy_until, step.span->ended, step.action.at + settles});
     step.action.is_later = step.is_for_overlap || next.action.at < busy_until;
   }
 }
 
 void draw_delays(Draft& draft, std::uint64_t attempt) {
   draft.seed = 1 + attempt;
+  for (DraftStep& step : draft.steps) {
+    if (step.other_cut && attempt % 2 == 1) step.action.kind = *step.other_cut;
+  }
   // Short round numbers keep the scenario readable.
   const auto set = [&](const std::string& name, Duration time) {
     std::erase_if(draft.settings, [&](const std::string& line) { return line.starts_with(name + "="); });
@@ -45,7 +49,7 @@ void draw_delays(Draft& draft, std::uint64_t attempt) {
   set("peers_delay_min", link / 2);
   set("peers_delay_max", link * 2);
   // Inputs that arrive during a real turn share the next one.
-  set("task_lag", attempt % 2 == 0 ? disk : disk / 8);
+  set("task_lag", attempt / 2 % 2 == 0 ? disk : disk / 8);
 }
 
 }  // namespace metastore::sim

@@ -11,8 +11,8 @@ namespace metastore::sim {
 
 /// Each step then begins when its call arrived, and waits only for the calls that had ended by then.
 void restore_overlap(Draft& draft);
-/// Sets the seed, and the delays of disks, links and tasks around those of the trace. Later attempts also try longer
-/// ones.
+/// Sets the seed, the cuts, and the delays of disks, links and tasks around those of the trace. Later attempts also try
+/// longer ones.
 void draw_delays(Draft& draft, std::uint64_t attempt);
 
 }  // namespace metastore::sim

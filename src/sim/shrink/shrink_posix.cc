@@ -145,8 +145,7 @@ int shrink_run(const Options& options) {
   trials.wanted = failure;
   trials.on_smaller(draft);
   if (is_trace && !find_excerpt(draft, trials) && !find_race(draft, trials))
-    return give_up(options, failure,
-                   "the failure did not come back, with or without overlap; a higher --seconds tries more delays");
+    return give_up(options, failure, "the failure did not come back, with or without overlap");
   if (!is_trace && !find_beginning(draft, trials)) {
     return give_up(options, failure,
                    trials.is_late() ? "the failure did not come back in time; raise --seconds"

@@ -101,10 +101,10 @@ TEST_CASE("calls that overlapped begin in the order of their arrival, and wait o
   for (const Action& action : draft.actions()) lines += action_line(action);
   CHECK(lines ==
         "0s boot member=1\n"
-        "1.01s put b value=2 client=1 member=1 within=5s later\n"
-        "1.02s put a value=1 client=1 member=1 within=5s later\n"
-        "1.04s range c client=1 member=1 within=5s\n"
-        "1.06s range d client=1 member=1 within=5s\n"
+        "1.01s put b value=2 client=1 member=1 within=15s later\n"
+        "1.02s put a value=1 client=1 member=1 within=15s later\n"
+        "1.04s range c client=1 member=1 within=15s\n"
+        "1.06s range d client=1 member=1 within=15s\n"
         "5s wait\n");
 }
 

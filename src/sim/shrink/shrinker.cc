@@ -42,6 +42,8 @@ class Shrinker {
       if (best_.steps.size() > few_steps) remove_steps(is_plain_request);
       remove_steps([](DraftStep& step) { return !is_fault(step.action); });
       best_.is_sequential ? simplify_steps() : provoke_races();
+      // The search over seeds may use up the time, so a race loses its settings early.
+      if (best_.is_sequential && best_.has_races()) reduce(best_.settings.size(), remove_settings, SIZE_MAX);
       remove_members();
       if (size() + before / 8 < before) continue;
       if (parts_max_ < size()) {

@@ -100,14 +100,17 @@ void Transcriber::add_fault(const Replica& replica, const Delays::Delay& delay) 
     step.span = {at, 0, at};
     step.is_for_overlap = true;
   };
-  if (delay.of == Delays::Delay::Of::disk) return add_at(delay.began, StallDisk{member_, delay.ended - delay.began});
-  // The trace of a recorded leader has its restart.
+  if (delay.of == Delays::Delay::Of::disk) {
+    // The stall hits the next write. A timer may cause that write a little sooner in the scenario.
+    const Instant idle_at = std::max(delay.idle_since, delay.began - replica.config().heartbeat_interval);
+    return add_at(idle_at + (delay.began - idle_at) / 2, StallDisk{member_, delay.ended - delay.began});
+  }
   const bool is_killed = delay.of == Delays::Delay::Of::leader;
-  if (is_killed && leader_ <= ids_.size()) return;
   own().silence = delay;
-  // The trace does not say which end was silent. A leader that is cut off for long would not stay the leader.
+  // A leader that is cut off for long would not stay the leader.
   const bool is_short = delay.ended - delay.began < replica.config().election_timeout;
   add_at(delay.began, is_killed ? ActionKind(Kill{leader_}) : isolation(is_short ? leader_ : member_));
+  if (!is_killed) steps_.back().second.other_cut = isolation(is_short ? member_ : leader_);
   add_at(delay.ended, is_killed ? ActionKind(Boot{leader_}) : Mend());
 }
 
@@ -267,6 +270,11 @@ void Transcriber::on_turn(const Replica& replica, std::span<const Input> inputs,
 void Transcriber::on_applied(const Replica& replica, const explain::Dialogue::Applied& applied) {
   const auto& [command, call] = applied;
   if (call != nullptr) own().unanswered.erase(call->id);
+  // The bug may be that the call got another one's entry.
+  if (call != nullptr && is_failing(call->id)) {
+    const std::optional<LoggedRequest> logged = logged_request(command->entry.data.view());
+    if (logged && logged->message != call->request.view()) add_for_overlap(replica, *call);
+  }
   // Another member has applied this one's write first.
   if (const auto known = unclaimed_.extract(call != nullptr ? command->entry.index : LogIndex())) {
     const std::uint64_t token = caller_of(*call).token;
@@ -351,9 +359,14 @@ void Transcriber::on_stream_line(const Line& line) {
 
 void Transcriber::on_answer(const Replica& replica, const Line& line) {
   const Call& call = *line.call;
-  // A write that failed without an entry must not succeed in the scenario. A login is taken from its entry.
-  const bool has_failed = line.error || line.kind == Line::Kind::left;
-  if ((has_failed || call.method == kv::Method::authenticate) && !is_failing(call.id)) return;
+  // A login is taken from its entry.
+  if (call.method == kv::Method::authenticate && !is_failing(call.id)) return;
+  // A write that failed without an entry must not succeed in the scenario. In a race, a fault may fail it again.
+  if ((line.error || line.kind == Line::Kind::left) && !is_failing(call.id)) {
+    const bool is_by_fault = line.error && outcome(*line.error) != Outcome::refused;
+    if (is_by_fault || line.error == ErrorCode::no_leader) add_for_overlap(replica, call);
+    return;
+  }
   // A read belongs at the revision of its response.
   BytesView header;
   std::int64_t read = 0;
@@ -404,6 +417,13 @@ DraftStep* Transcriber::add_request(const Replica& replica, kv::Method method, B
                          .caller = caller},
                 call);
   }
+  if (kv::MoveLeaderRequest move; method == kv::Method::move_leader && kv::read(message, move)) {
+    const auto number = static_cast<std::uint64_t>(std::ranges::find(ids_, move.target) - ids_.begin()) + 1;
+    // Otherwise follow_leader() has the transfer, once it is over.
+    DraftStep& step = add(MoveLeader{member, std::min(number, members())}, call);
+    step.is_for_overlap = true;
+    return &step;
+  }
   std::optional<Request> request = any_request(method, message);
   if (!request) return nullptr;
   DraftStep& step = add(Ask{1, member, usual_patience, *std::move(request), caller}, call);
@@ -417,11 +437,13 @@ DraftStep* Transcriber::add_request(const Replica& replica, kv::Method method, B
 void Transcriber::add_unfinished(const Replica& replica) {
   for (const Delays::Delay& delay : own().delays.unfinished(replica, now_)) add_fault(replica, delay);
   if (member_ == 1) return;
-  for (const auto& [id, call] : own().unanswered) {
-    const Caller caller{call.caller.kind == auth::Caller::Kind::member ? Caller().user : call.user};
-    if (DraftStep* step = add_request(replica, call.method, call.request.view(), caller, &call))
-      step->is_for_overlap = true;
-  }
+  for (const auto& [id, call] : own().unanswered) add_for_overlap(replica, call);
+}
+
+void Transcriber::add_for_overlap(const Replica& replica, const Call& call) {
+  const Caller caller{call.caller.kind == auth::Caller::Kind::member ? Caller().user : call.user};
+  DraftStep* const step = add_request(replica, call.method, call.request.view(), caller, &call);
+  if (step != nullptr) step->is_for_overlap = true;
 }
 
 Draft Transcriber::finish(const Replica& replica) {

@@ -76,6 +76,7 @@ class Transcriber {
   void add_fault(const Replica& replica, const Delays::Delay& delay);
   /// The delays and the calls of the current member that have not ended.
   void add_unfinished(const Replica& replica);
+  void add_for_overlap(const Replica& replica, const Call& call);
   CutLinks isolation(std::uint64_t member) const;
   void wait(Duration time);
   /// Adds what the replica has beyond the steps so far.
