@@ -1,6 +1,6 @@
 // The oracle cost/in-proportion, for one run of a member. It counts checkpoints, syncs, Raft messages and their bytes,
-// and bounds each by the work that was asked for (docs/internals/architecture.md). The bounds are about twice what the
-// design needs, so they find a cost of the wrong order, and not one that is a little too high.
+// and bounds each by the work that was asked for (docs/internals/architecture.md). The bounds are generous: they find a
+// cost of the wrong order, and not one that is twice too high.
 #ifndef METASTORE_SIM_ORACLES_COST_COST_H_
 #define METASTORE_SIM_ORACLES_COST_COST_H_
 
