@@ -521,6 +521,11 @@ void fit_lease_checkpoints(Plan& plan) {
   if (plan.limits.lease_checkpoint_ms < Limits().lease_checkpoint_ms) allow_catching_up(plan);
 }
 
+/// The archive has a read of its own under way most of the time. The clients keep the drawn limit.
+void fit_pending_reads(Plan& plan) {
+  if (plan.tuning.archives && plan.limits.reads_pending_max < no_bound) ++plan.limits.reads_pending_max;
+}
+
 }  // namespace
 
 Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profile_name) {
@@ -578,6 +583,7 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profi
   draw_repairs(plan);
   fit_client_window(plan);
   fit_lease_checkpoints(plan);
+  fit_pending_reads(plan);
   draw_length(plan);
   return plan;
 }
