@@ -27,8 +27,10 @@ void CostOracle::on_input(const Input& input) {
   if (holds_alternative<ClientRequest>(event) || holds_alternative<StreamRequest>(event) ||
       holds_alternative<StreamOpened>(event) || (envelope != nullptr && is_request(envelope->message)))
     ++run_.spell.work, ++run_.spell.reads;
-  if (const auto* reported = get_if<PeerReported>(&event))
-    run_.may_test_disk = run_.may_test_disk || reported->report.is_blocked || !reported->report.probed.empty();
+  if (const auto* link = get_if<LinkChanged>(&event)) run_.is_blocked[link->peer] = link->is_blocked;
+  // A link is blocked if either end says so.
+  if (const auto* from = get_if<PeerReported>(&event))
+    run_.may_test_disk |= run_.is_blocked[from->peer] || from->report.is_blocked || !from->report.probed.empty();
   if (const auto* written = get_if<LogWritten>(&event)) check_group_commit(written->id);
   if (holds_alternative<ImageInstalled>(event)) run_.engine = {};
   if (const auto* opened = get_if<StreamOpened>(&event)) run_.engine.demands += opened->method == kv::Method::snapshot;

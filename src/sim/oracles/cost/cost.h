@@ -59,7 +59,8 @@ class CostOracle {
     Engine engine = {};
     std::uint64_t syncs_allowed = 0;
     std::uint64_t written_bytes = 0;
-    bool may_test_disk = false;  ///< A peer has reported a blocked link, so a write without content may follow.
+    std::map<MemberId, bool> is_blocked = {};  ///< The links, as this member sees them.
+    bool may_test_disk = false;  ///< A peer has reported beside a blocked link, so a write without content may follow.
     raft::HardState hard_state = {};
     std::deque<Write> unsynced = {};
     std::uint64_t unsynced_bytes = 0;
