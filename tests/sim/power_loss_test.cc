@@ -27,7 +27,7 @@ constexpr std::uint64_t startup_operations = 10;
 /// A short run with a few requests of every kind, with values just large enough that segments are cut.
 Plan short_plan(std::uint64_t seed) {
   Plan plan = draw_plan(seed, 1, "single");
-  plan.uses_sockets = plan.has_checkup = false;
+  plan.uses_sockets = plan.tuning.has_root_password = plan.has_checkup = false;  // The password needs sockets.
   plan.operations = 12;
   plan.clients = std::min<std::uint64_t>(plan.clients, 4);
   plan.lock_clients = 0;
