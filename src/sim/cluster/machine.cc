@@ -358,10 +358,10 @@ void Machine::log(const std::vector<LogLine>& lines) {
                                std::min<std::uint64_t>(around_.plan.limits.client_stall_ms, 100));
     // A flood of calls can overflow a small memory, and the member then closes the largest connections.
     const bool is_flooded = !is_down() && transport_.unlisted_bytes_max() >= subject_.pool_bytes_min();
-    if (const Limit limit = is_down() ? nullptr : limit_of(line);
-        (limit == &Limits::memory_bytes_max && (may_seem_stalled || is_flooded) && subject_.has_small_budget()) ||
-        (may_seem_stalled && (limit == &Limits::clients_bytes_max || limit == &Limits::backups_max)))
-      transport_.expect_breaks();
+    const Limit limit = is_down() ? nullptr : limit_of(line);
+    const bool lacks_memory = limit == &Limits::memory_bytes_max && subject_.has_small_budget();
+    const bool evicts = lacks_memory || limit == &Limits::clients_bytes_max || limit == &Limits::backups_max;
+    if ((evicts && may_seem_stalled) || (lacks_memory && is_flooded)) transport_.expect_breaks();
     if (line.message == "the scrub found that a restart may fail" && !disks_.is_damaged() && disks_.is_working())
       around_.oracles.fail({Oracle::boots_or_refuses, around_.world.now(), explain::line_text(line)});
     if (line.message == recorder::base_copied) {
