@@ -124,6 +124,18 @@ class Save(unittest.TestCase):
                 asked = sum("sending database snapshot" in one.log() for one in others)
                 self.assertEqual((asked, self.names()), (0, set()) if status else (1, {"b.db"}))
 
+    def test_a_vanished_member_is_remembered_although_no_endpoint_responds_afterwards(self):
+        with Cluster(METASTORE) as cluster, contextlib.ExitStack() as network:
+            slow, link = cluster.leader(), network.enter_context(Switchboard([], 0, 500_000))
+            for key in range(20):
+                HttpClient(self, slow.endpoint).put_all([str(key)], "v" * 1_000_000)
+            command = [METASTORE, "snapshot", "save", "b.db", f"--endpoints={HOST}:{link.before(slow.client_port)}"]
+            with subprocess.Popen([*command, "--keep=1", *PATIENT], cwd=self.folder) as saving:
+                wait_until(lambda: any(path.stat().st_size for path in self.folder.iterdir()))
+                network.close()
+                self.assertEqual(saving.wait(200), 3)
+        self.assertEqual(self.names(), {"b.db.vanished"})
+
     def test_a_series_spares_the_quorum_until_the_vanished_member_is_back(self):
         with Cluster(METASTORE) as cluster:
             lost, *others = cluster.members

@@ -132,7 +132,10 @@ BackupSource::Called BackupSource::download(port::File& file) {
   // A member that responds with an error of its own is still there. A proxy's 429 only limits the rate of calls.
   const bool is_refused =
       failure.text.starts_with("etcdserver: ") || failure.text == std::string(api::no_grpc_status) + "429";
-  if (is_passing(failure) && !is_refused) loss_ = client_.sentence(failure);
+  if (is_passing(failure) && !is_refused) {
+    loss_ = client_.sentence(failure);
+    has_spared_quorum_ = true;  // Until a further attempt finds a spare voter. There may be no further attempt.
+  }
   return failure;
 }
 
