@@ -203,7 +203,7 @@ constexpr FlagRow crowd[] = {
     {boolean, "print", "", "", "Print the warnings and errors of the member's log."},
     results};
 constexpr FlagRow shrink[] = {
-    {seconds, "seconds", "SECONDS", "300", "Stop after this time. A search for a race takes as long again."},
+    {seconds, "seconds", "SECONDS", "300", "Stop after this time. A race in a trace can take three times as long."},
     {text, "with", "FILE", "", "Another simulator, in which the run passes. The smaller run must pass there too."},
     output("shrunk.txt", "Where to write the scenario."), jobs, results};
 constexpr FlagRow report[] = {until, page, results};
