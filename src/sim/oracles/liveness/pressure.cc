@@ -92,8 +92,9 @@ Instant Pressure::unread_requests_at() const {
   if (!subject_.plan.uses_sockets) return {};
   const Replica& replica = subject_.replica();
   if (replica.progress().applied < replica.raft().last_index()) return subject_.world.now();
-  return std::max(subject_.workers.engine->busy_at(),
-                  subject_.has_small_budget() ? subject_.network->clients_flowing_at(subject_.machine) : Instant());
+  // Large writes wait for a checkpoint, and a checkpoint waits for the log.
+  return std::max({subject_.workers.engine->busy_at(), subject_.workers.log->busy_at(),
+                   subject_.has_small_budget() ? subject_.network->clients_flowing_at(subject_.machine) : Instant()});
 }
 
 std::uint64_t Pressure::room_percent() const {
