@@ -33,7 +33,7 @@ std::optional<Violation> LivenessChecks::on_event() {
     message_faults += messages.lost + messages.damaged + messages.late + messages.handed_over_late;
   }
   if (std::exchange(message_faults_, message_faults) != message_faults) service.on_message_fault(now);
-  if (std::exchange(cuts_, network_.changes()) != network_.changes()) service.on_fault(now);
+  if (std::exchange(cut_at_, network_.changed_at()) != network_.changed_at()) service.on_fault(now);
   if (now >= looks_at_) {
     looks_at_ = now + between_looks;
     check_connections();

@@ -41,7 +41,7 @@ class LivenessChecks {
   std::map<ConnectionOracle::Pair, Instant> connected_at_;
   Instant looks_at_;
   std::uint64_t message_faults_ = 0;  ///< The number of faults of messages between members at the last event.
-  std::uint64_t cuts_ = 0;            ///< The same for cuts and repairs of the network.
+  Instant cut_at_;                    ///< NetworkSim::changed_at() at the last event.
 };
 
 }  // namespace metastore::sim

@@ -572,7 +572,7 @@ Instant NetworkSim::clients_flowing_at(Site site) const {
 
 void NetworkSim::mend_all() {
   for (const auto& [from, to] : cuts_) disturb(from, to);
-  if (!cuts_.empty()) ++changes_;
+  if (!cuts_.empty()) changed_at_ = world_.now();
   cuts_.clear();
   impairments_.clear();
   resume();
@@ -580,6 +580,7 @@ void NetworkSim::mend_all() {
 
 void NetworkSim::light(Site site) {
   if (dark_.erase(site) == 0) return;
+  changed_at_ = world_.now();
   for (const auto& [id, link] : links_) {
     if (link->near_site != site && link->far_site != site) continue;
     if (std::exchange(link->is_orphaned, false)) link->lose_rest();

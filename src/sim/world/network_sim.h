@@ -90,13 +90,13 @@ class NetworkSim final : public port::Network {
   void cut(Site from, Site to) {
     cuts_.emplace(from, to);
     disturb(from, to);
-    ++changes_;
+    changed_at_ = world_.now();
   }
   /// Until mend_all().
   void impair(Site from, Site to, const Impairment& how) { impairments_[{from, to}] = how; }
   bool is_cut(Site from, Site to) const { return cuts_.contains({from, to}); }
-  /// How often the network was cut or mended.
-  std::uint64_t changes() const { return changes_; }
+  /// The last cut, repair or return of power. A repair delivers what was held back within the same event.
+  Instant changed_at() const { return changed_at_; }
   /// The last cut, repair or reset between two sites, in either direction.
   Instant disturbed_at(Site one, Site other) const;
   /// The last moment at which bytes were on their way to or from the client with this address, or waited for it.
@@ -163,7 +163,7 @@ class NetworkSim final : public port::Network {
   std::map<int, Site> sites_;           ///< The site that listened last, by port.
   std::set<std::pair<Site, Site>> cuts_;
   std::map<std::pair<Site, Site>, Impairment> impairments_;
-  std::uint64_t changes_ = 0;
+  Instant changed_at_;
   std::map<std::pair<Site, Site>, Instant> disturbed_at_;  ///< The lower site is first.
   std::set<Site> dark_;
   std::set<Site> frozen_;

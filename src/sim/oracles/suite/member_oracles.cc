@@ -207,7 +207,8 @@ void MemberOracles::on_turn(const ReplicaStatus& status, const Effects& effects)
   leases_.on_turn(status, effects);
   service_.on_turn(status, effects);
   raft_.on_turn_over(status, effects);
-  cost_.on_turn(status, effects, oracles_.promptness().is_calm(now, oracles_.service().disturbed_at()));
+  const Instant disturbed_at = std::max(oracles_.service().disturbed_at(), subject_.network->changed_at());
+  cost_.on_turn(status, effects, oracles_.promptness().is_calm(now, disturbed_at));
   announce_compactions(effects);
   for (const LogLine& line : effects.log_lines) {
     if (line.message == "sending database snapshot to client")
