@@ -9,10 +9,11 @@ from typing import NamedTuple
 from tests.drill.application import LEASE_SECONDS, Report
 
 COLUMNS = ("puts", "failed calls", "lost leases", "lost writes", "lost events", "skipped events")
+Stored = dict[str, tuple[int, int]]  # The revisions of each key's creation and last change.
 
 
 class History(NamedTuple):
-    stored: dict[str, tuple[int, int]]  # The first and last revision of each key, at the end.
+    stored: Stored  # At the end.
     revisions: list[int]  # Those that are known to have an event, in order.
     outages: list[tuple[float, float]]  # When a fault may have kept this client from renewing its lease.
 
@@ -33,6 +34,17 @@ def lost_writes(reports: list[Report], history: History) -> Iterator[str]:
         first, last = history.stored.get(key, (0, 0))
         if not first <= int(revision) <= last:
             yield key
+
+
+def misstated_keys(restored: Stored, revision: int, stored: Stored) -> list[str]:
+    """Compares a backup with the keys at the end. No key is deleted, but a library may repeat a put."""
+    expected = {key: one for key, one in stored.items() if one[0] <= revision}
+
+    def agrees(key: str) -> bool:
+        (first, last), (created, changed) = expected[key], restored[key]
+        return created == first and (changed == last if last <= revision else first <= changed <= revision)
+
+    return sorted({*expected, *restored} - {key for key in expected.keys() & restored.keys() if agrees(key)})
 
 
 def missed_events(reports: list[Report], history: History) -> tuple[list[int], list[int]]:

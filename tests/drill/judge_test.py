@@ -3,7 +3,7 @@
 import unittest
 
 from tests.drill.application import Report
-from tests.drill.judge import History, idle_activities, judge, missed_events, needless_expiries
+from tests.drill.judge import History, idle_activities, judge, missed_events, misstated_keys, needless_expiries
 
 HISTORY = History({"a": (2, 3)}, [2, 3, 5, 6, 7], [(100, 110)])
 
@@ -24,6 +24,14 @@ class Judge(unittest.TestCase):
         for put, lost in (("a 2", 0), ("a 3", 0), ("a 5", 1), ("b 2", 1)):
             figures, failures = judge(reports(f"listed 1, event 2, renewed 1, put {put}"), HISTORY)
             self.assertEqual((lost, lost), (figures["lost writes"], len(failures)))
+
+    def test_backups(self):
+        # A library has retried the put of b after the backup of revision 5.
+        stored, right = {"a": (2, 3), "b": (4, 7), "c": (6, 6)}, {"a": (2, 3), "b": (4, 4)}
+        self.assertEqual([], misstated_keys(right, 5, stored))
+        self.assertEqual(["a", "b"], misstated_keys({}, 5, stored))
+        for key, revisions in (("a", (2, 2)), ("a", (3, 3)), ("b", (4, 7)), ("c", (6, 6))):
+            self.assertEqual([key], misstated_keys({**right, key: revisions}, 5, stored))
 
     def test_idle_clients(self):
         self.assertEqual(3, len(idle_activities(reports("listed 1, failed put"), 0, 0)))

@@ -12,7 +12,8 @@ from typing import Any
 
 from tests.drill.application import PREFIX
 from tests.drill.deployment import Deployment, Setup
-from tests.drill.tools import Stored, Tools, keys_in
+from tests.drill.judge import Stored
+from tests.drill.tools import Tools, keys_in
 from tests.integration.checker import Checker
 from tests.integration.servers import HOST, Server
 from tests.integration.switchboard import Switchboard

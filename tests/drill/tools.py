@@ -8,11 +8,11 @@ from collections import Counter
 
 from tests.drill.application import PREFIX, Application
 from tests.drill.deployment import PATIENCE_SECONDS, Deployment, Stuck
+from tests.drill.judge import Stored, misstated_keys
 from tests.integration.servers import Server, etcdctl
 
 KEPT = 2
 UNDONE_KEYS = 100
-Stored = dict[str, tuple[int, int]]  # The revisions of each key's creation and last change.
 
 
 def keys_in(response: str) -> Stored:
@@ -69,7 +69,7 @@ class Tools:
             raise Stuck(f"undo has reported success, and left {found}")
 
     def failures(self, stored: Stored) -> list[str]:
-        """Restores the last file. `stored` has the cluster's keys, of which only one was ever changed."""
+        """Restores the last file. `stored` has the cluster's keys."""
         if not self.files() and not self.save(1):
             return ["snapshot save fails without a fault"]
         revision, file = max(self.files().items())
@@ -83,7 +83,7 @@ class Tools:
             status, response, error = etcdctl(member.endpoint, "get", "--prefix", PREFIX, "--user=app:first", "-wjson")
         if status != 0:
             return [f"the cluster from {file} does not serve: {error}"]
-        expected = {key: one for key, one in stored.items() if one[1] <= revision and key != f"{PREFIX}load"}
-        restored = {key: one for key, one in keys_in(response).items() if key != f"{PREFIX}load"}
-        is_right = restored == expected and json.loads(response)["header"]["revision"] == revision
-        return [] if is_right else [f"{file} does not have the keys of its revision"]
+        if (found := json.loads(response)["header"]["revision"]) != revision:
+            return [f"{file} has revision {found}"]
+        wrong = misstated_keys(keys_in(response), revision, stored)
+        return [f"{file} does not have the keys of its revision: {wrong[:5]}"] if wrong else []
