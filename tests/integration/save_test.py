@@ -40,11 +40,11 @@ class Save(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(temporary_directory()))
 
-    def snapshot(self, *words, status=0, **variables):
+    def snapshot(self, *words, status=0, warns=False, **variables):
         done = subprocess.run([METASTORE, "snapshot", *words, "-wjson"], cwd=self.folder, env=variables, text=True,
                               capture_output=True, check=False)
         self.assertEqual(done.returncode, status, done.stderr)
-        return done.stderr if status else json.loads(done.stdout)
+        return done.stderr if status or warns else json.loads(done.stdout)
 
     def save(self, member, *words, after=(), **more):
         return self.snapshot("save", "b.db", *PATIENT,
@@ -95,6 +95,7 @@ class Save(unittest.TestCase):
             revision = HttpClient(self, serving.endpoint).put_all(["k"])
             self.save(serving, after=(lost, stale))
             self.assertEqual(self.snapshot("status", "b.db")["revision"], revision)
+            self.assertIn("if the quorum is lost", self.save(stale, status=1))
         self.assertIn(lost.endpoint, self.save(serving, after=[lost], status=1))
 
     def test_killed_runs_leave_nothing_for_good(self):
@@ -136,6 +137,19 @@ class Save(unittest.TestCase):
                 self.assertEqual(saving.wait(200), 3)
         self.assertEqual(self.names(), {"b.db.vanished"})
 
+    def test_a_broken_connection_is_no_vanished_member(self):
+        with Cluster(METASTORE) as cluster, Switchboard() as link:
+            down, first, second = cluster.members
+            down.kill()
+            cluster.leader([first, second])
+            for key in range(4):
+                HttpClient(self, first.endpoint).put_all([str(key)], "v" * 1_000_000)
+            link.breaking[""] = 1_000_000
+            broken = types.SimpleNamespace(endpoint=f"{HOST}:{link.before(first.client_port)}")
+            self.assertIn("closed the connection", self.save(broken, "--keep=1", status=1))
+            saved = self.save(second, "--keep=1", after=[broken])["file"]
+        self.assertEqual(self.names(), {saved})
+
     def test_a_series_spares_the_quorum_until_the_vanished_member_is_back(self):
         with Cluster(METASTORE) as cluster:
             lost, *others = cluster.members
@@ -165,7 +179,7 @@ class Save(unittest.TestCase):
                 for member in damaged:
                     self.damage(member, value)
                 self.assertRegex(self.save(damaged[0], status=1), "cannot read its database: .* is damaged")
-                self.save(sound, after=damaged)
+                self.assertEqual(self.save(sound, after=damaged, warns=True).count("is damaged"), 2)
                 self.assertIn(value.encode(), (self.folder / "b.db").read_bytes())
                 for member in damaged:
                     self.assertIn("is damaged", etcdctl(member.endpoint, "defrag", "--command-timeout=60s")[2])

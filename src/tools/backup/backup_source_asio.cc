@@ -6,6 +6,7 @@
 
 #include "api/http2/http2_client.h"
 #include "backup/snapshot_file.h"
+#include "core/base/text.h"
 #include "core/proto/rpc.pb.h"
 #include "storage/progress_meter.h"
 
@@ -14,6 +15,8 @@ namespace {
 
 /// A failed download may have read the whole store, so there are fewer rounds than for other calls.
 constexpr std::size_t download_rounds = 3;
+/// A balancer may choose another member for each connection.
+constexpr std::size_t connections_to_find_a_member = 10;
 
 Result<etcdserverpb::ResponseHeader, server::CallFailure> read_linearizably(ClusterClient& client) {
   etcdserverpb::RangeRequest request;
@@ -22,6 +25,25 @@ Result<etcdserverpb::ResponseHeader, server::CallFailure> read_linearizably(Clus
   etcdserverpb::RangeResponse response;
   if (const auto status = client.call("KV/Range", request, response); !status) return status.error();
   return response.header();
+}
+
+bool is_sign_of_lost_quorum(const server::CallFailure& failure) {
+  return failure.code == StatusCode::deadline_exceeded || is(failure, ErrorCode::no_leader) ||
+         is(failure, ErrorCode::timeout);
+}
+
+/// Asks on a new connection, and returns the id of the member that responds.
+std::optional<std::uint64_t> probe(ClientSettings settings, const Url& url) {
+  settings.endpoints = {url};
+  ClusterClient client(std::move(settings), server::BlockingClient::usual_message_bytes_max);
+  std::optional<std::uint64_t> member;
+  const auto ask = [&]() -> Status<server::CallFailure> {
+    const auto header = read_linearizably(client);
+    if (!header) return header.error();
+    member = header.value().member_id();
+    return Done{};
+  };
+  return client.open() && client.retry(ask, 1) ? member : std::nullopt;
 }
 
 std::vector<Url> urls_to_probe(const std::vector<Url>& endpoints, const etcdserverpb::MemberListResponse& list,
@@ -57,13 +79,19 @@ port::StorageResult<Revision> BackupSource::fetch(port::File& file) {
   // The alarm can blame the wrong member, and that member may have the last copy.
   if (!fetched && has_avoided_ && is_passing(fetched.error()))
     fetched = client_.retry([&] { return attempt(file, false); }, 1);
-  if (has_spared_quorum_) {
+  const std::string cause = fetched ? "" : client_.sentence(fetched.error());
+  // After the last attempt, the same check says whether another run could do harm.
+  const auto demand = [this] { return demand_spare_voter(); };
+  if (has_spared_quorum_ && !(is_passing(fetched.error()) && client_.retry(demand, 1))) {
     return port::StorageError{"a member has vanished during the backup: " + loss_,
                               "no other member was asked for a snapshot, because the quorum may need it. Start or "
                               "replace the missing member, and run this again. To take the risk instead, name one "
                               "sound member alone in --endpoints, without --keep"};
   }
-  if (!fetched) return port::StorageError{client_.sentence(fetched.error())};
+  if (!fetched) {
+    if (has_read_ || !is_sign_of_lost_quorum(fetched.error())) return port::StorageError{cause};
+    return port::StorageError{cause, "if the quorum is lost, use etcdctl snapshot save, or --data-dir after a stop"};
+  }
   if (!written_) return written_.error();
   // The alarm may have been raised during the download.
   if (const Called read = client_.retry([this] { return read_alarms(); }); !read && doubt_.empty())
@@ -71,16 +99,20 @@ port::StorageResult<Revision> BackupSource::fetch(port::File& file) {
   return revision_;
 }
 
+BackupSource::Called BackupSource::demand_spare_voter() {
+  const auto has_spare = has_spare_voter();
+  has_spared_quorum_ = !has_spare || !has_spare.value();
+  if (!has_spared_quorum_) return Done{};
+  return has_spare ? server::CallFailure{StatusCode::aborted, ""} : has_spare.error();
+}
+
 BackupSource::Called BackupSource::attempt(port::File& file, bool avoids_blamed) {
-  if (!loss_.empty()) {
-    // The cause may be a damaged file, and the next member's may be damaged too.
-    const auto has_spare = has_spare_voter();
-    has_spared_quorum_ = !has_spare || !has_spare.value();
-    if (has_spared_quorum_) return has_spare ? server::CallFailure{StatusCode::aborted, ""} : has_spare.error();
-  }
+  // The cause may be a damaged file, and the next member's may be damaged too.
+  if (Called spare = loss_.empty() ? Done{} : demand_spare_voter(); !spare) return spare;
   if (Called listed = read_alarms(); !listed) return listed;
   const auto header = read_linearizably(client_);
   if (!header) return header.error();
+  has_read_ = true;
   if (avoids_blamed && blamed_.contains(header.value().member_id())) {
     has_avoided_ = true;
     return server::CallFailure{.text = "the alarm CORRUPT names this member"};
@@ -88,7 +120,8 @@ BackupSource::Called BackupSource::attempt(port::File& file, bool avoids_blamed)
   const Revision read(header.value().revision());
   written_ = file.truncate(0);
   if (written_) written_ = prepare_(read);
-  if (Called fetched = written_ ? download(file) : Done{}; !fetched || !written_) return fetched;
+  if (Called fetched = written_ ? download(file, header.value().member_id()) : Done{}; !fetched || !written_)
+    return fetched;
   const port::StorageResult<Revision> held = verify_download(file, progress_);
   if (!held) written_ = held.error();
   if (held) revision_ = held.value();
@@ -107,7 +140,7 @@ BackupSource::Called BackupSource::read_alarms() {
   return Done{};
 }
 
-BackupSource::Called BackupSource::download(port::File& file) {
+BackupSource::Called BackupSource::download(port::File& file, std::uint64_t member) {
   // A member reads its whole store before it sends the first bytes. Pings tell that from a frozen member, at the rate
   // of etcdctl, which servers permit.
   const server::StreamWish wish{.path = "/etcdserverpb.Maintenance/Snapshot",
@@ -127,16 +160,28 @@ BackupSource::Called BackupSource::download(port::File& file) {
   });
   if (read) return Done{};
   const server::CallFailure& failure = read.error();
-  if (failure.text.starts_with(text(ErrorCode::unreadable_database)) || is(failure, ErrorCode::compacted))
-    return server::CallFailure{.text = failure.text};
+  const bool is_damaged = failure.text.starts_with(text(ErrorCode::unreadable_database));
+  if (is_damaged) damage_.insert_or_assign(client_.endpoint(), to_notation(failure.text));
+  if (is_damaged || is(failure, ErrorCode::compacted)) return server::CallFailure{.text = failure.text};
+  // A balancer that chooses a member for each call keeps its connection when a member fails. So either this connection
+  // has led to `member`, or the fault lies before the members.
+  if (failure.kind == server::CallFailure::Kind::closed_by_server && still_responds(member)) return failure;
   // A member that responds with an error of its own is still there. A proxy's 429 only limits the rate of calls.
   const bool is_refused =
       failure.text.starts_with("etcdserver: ") || failure.text == std::string(api::no_grpc_status) + "429";
   if (is_passing(failure) && !is_refused) {
     loss_ = client_.sentence(failure);
-    has_spared_quorum_ = true;  // Until a further attempt finds a spare voter. There may be no further attempt.
+    has_spared_quorum_ = true;  // Until a spare voter is found.
   }
   return failure;
+}
+
+bool BackupSource::still_responds(std::uint64_t member) const {
+  for (std::size_t connections = 0; connections < connections_to_find_a_member; ++connections) {
+    const std::optional<std::uint64_t> found = probe(client_.settings(), client_.url());
+    if (!found || found == member) return found.has_value();
+  }
+  return false;
 }
 
 Result<bool, server::CallFailure> BackupSource::has_spare_voter() {
@@ -150,16 +195,8 @@ Result<bool, server::CallFailure> BackupSource::has_spare_voter() {
   const std::size_t voters = silent.size();
   const std::vector<Url>& endpoints = client_.settings().endpoints;
   for (const Url& url : urls_to_probe(endpoints, list, voters)) {
-    ClientSettings settings = client_.settings();
-    settings.endpoints = {url};
-    ClusterClient probe(std::move(settings), server::BlockingClient::usual_message_bytes_max);
-    const auto ask = [&]() -> Called {
-      const auto header = read_linearizably(probe);
-      if (!header) return header.error();
-      silent.erase(header.value().member_id());
-      return Done{};
-    };
-    if (probe.open() && probe.retry(ask, 1) && voters - silent.size() > voters / 2 + 1) return true;
+    if (const auto member = probe(client_.settings(), url)) silent.erase(*member);
+    if (voters - silent.size() > voters / 2 + 1) return true;
   }
   // The operator has named the only member.
   return voters == 1 && endpoints.size() == 1;

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 
@@ -28,6 +29,8 @@ class BackupSource {
   port::StorageResult<Revision> fetch(port::File& file);
   /// Why the file may have wrong data, as a clause. Empty if there is no reason.
   const std::string& doubt() const { return doubt_; }
+  /// The errors of members that cannot read their database, by endpoint.
+  const std::map<std::string, std::string>& damage() const { return damage_; }
   /// Whether it gave up because one more download could cost the quorum.
   bool has_spared_quorum() const { return has_spared_quorum_; }
 
@@ -35,8 +38,12 @@ class BackupSource {
   using Called = Status<server::CallFailure>;
 
   Called attempt(port::File& file, bool avoids_blamed);
+  Called demand_spare_voter();
   Called read_alarms();
-  Called download(port::File& file);
+  /// `member` has responded last on this connection.
+  Called download(port::File& file, std::uint64_t member);
+  /// Whether the current endpoint still leads to this member, which then has not crashed.
+  bool still_responds(std::uint64_t member) const;
   /// Whether the voters that respond would be a quorum without one of them.
   Result<bool, server::CallFailure> has_spare_voter();
 
@@ -45,7 +52,9 @@ class BackupSource {
   ProgressLines progress_;
   std::set<std::uint64_t> blamed_;  ///< By the alarm CORRUPT.
   std::string doubt_;
-  std::string loss_;  ///< How a member has vanished during its download, if one has.
+  std::map<std::string, std::string> damage_;
+  std::string loss_;       ///< How a member has vanished during its download, if one has.
+  bool has_read_ = false;  ///< A linearizable read has succeeded, so there was a quorum.
   bool has_avoided_ = false;
   bool has_spared_quorum_ = false;
   /// A failure of the file, which no other endpoint would mend.

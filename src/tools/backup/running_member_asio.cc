@@ -47,9 +47,12 @@ class Save {
     cli::Exit exit = exit_of(flags, printed);
     const std::string& doubt = source_.doubt();
     if (source_.has_spared_quorum()) exit.status = must_not_repeat;
+    for (const auto& [endpoint, error] : source_.damage()) {
+      if (printed) exit.to_stderr += "metastore: warning: " + endpoint + " was passed over: " + error + "\n";
+    }
     if (doubt.empty()) return exit;
     if (kept_ == 0) {
-      if (printed) exit.to_stderr = "metastore: warning: " + doubt + ", so the file may have wrong data\n";
+      if (printed) exit.to_stderr += "metastore: warning: " + doubt + ", so the file may have wrong data\n";
       return exit;
     }
     const port::StorageStatus marked = series_.mark_last();

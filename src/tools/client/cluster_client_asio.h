@@ -45,7 +45,8 @@ class ClusterClient {
     if (!response.ParseFromArray(bytes.value().data(), static_cast<int>(bytes.value().size()))) return foreign_answer();
     return Done{};
   }
-  std::string endpoint() const { return to_string(settings_.endpoints[endpoint_]); }
+  const Url& url() const { return settings_.endpoints[endpoint_]; }
+  std::string endpoint() const { return to_string(url()); }
 
  private:
   Status<server::CallFailure> connect();
