@@ -42,7 +42,7 @@ class Suggestion {
     return edits.back();
   }
 
-  std::string_view typed_;
+  std::string typed_;
   std::string best_;
   std::size_t best_cost_ = SIZE_MAX;
 };

@@ -12,6 +12,8 @@
 namespace metastore::server {
 namespace {
 
+constexpr std::string_view password_flag = "initial-root-password-file";
+
 /// The start of a key, and what stands for it in the flag's name. The first match counts.
 /// Source: the JSON names in etcd's embed.Config.
 constexpr std::array<std::pair<std::string_view, std::string_view>, 10> sections = {{
@@ -81,6 +83,18 @@ std::string flag_text(const cli::AbsentFlag& flag, const std::string& value) {
   return successor == cli::member_flags().end() ? value : flag_text(*successor, value);
 }
 
+cli::Suggestion suggestion_for(std::string key) {
+  for (char& letter : key)
+    letter = letter == '_' ? '-' : letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter | ' ') : letter;
+  std::string letters = key;
+  std::erase(letters, '-');
+  // To overlook this one would leave a new cluster open, so a rough resemblance is enough.
+  if (letters.ends_with("rootpasswordfile") || letters.ends_with("initialpasswordfile")) key = password_flag;
+  cli::Suggestion suggestion(key);
+  for (const cli::FlagRow& known : cli::member_flags()) suggestion.consider(known.name, std::string(known.name));
+  return suggestion;
+}
+
 Status<std::string> take_setting(const YamlSetting& setting, Flags& flags) {
   const std::string flag = flag_of_key(setting.key);
   const auto warn = [&](const std::string& what) {
@@ -97,13 +111,9 @@ Status<std::string> take_setting(const YamlSetting& setting, Flags& flags) {
   }
   const auto row = std::ranges::find(cli::member_flags(), flag.substr(0, flag.find('.')), &cli::FlagRow::name);
   if (row == cli::member_flags().end() || flag == "config-file" || flag == "version" || flag == "help-limits") {
-    std::string dashed = flag;
-    for (char& letter : dashed)
-      letter = letter == '_' ? '-' : letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter | ' ') : letter;
-    cli::Suggestion suggestion(dashed);
-    for (const cli::FlagRow& known : cli::member_flags()) suggestion.consider(known.name, std::string(known.name));
+    const cli::Suggestion suggestion = suggestion_for(flag);
     warn(" is unknown and ignored" + (suggestion.best() == flag ? "" : suggestion.clause()));
-    if (suggestion.best() == "initial-root-password-file") flags.misspelt_password = flags.warnings.back();
+    if (suggestion.best() == password_flag) flags.misspelt_password = flags.warnings.back();
     return Done{};
   }
   if (row->name != flag)
@@ -138,7 +148,7 @@ Result<Flags, Exit> flags_of_file(const Flags& typed, std::string_view text) {
   if (flags.given.contains("listen-client-urls")) flags.given.insert("advertise-client-urls");
   for (const std::string_view flag : typed.given) {
     // To ignore this one would leave a new cluster open.
-    if (flag == "initial-root-password-file" && flags.initial_root_password_file.empty()) {
+    if (flag == password_flag && flags.initial_root_password_file.empty()) {
       flags.initial_root_password_file = typed.initial_root_password_file;
       flags.given.insert(flag);
     } else if (flag != "config-file") {

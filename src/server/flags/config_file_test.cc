@@ -108,6 +108,17 @@ TEST_CASE("a configuration file has numbers as YAML writes them, and keys of for
   CHECK(mistake_in("snapshot-count: 1.5").find("line 1") != std::string::npos);
 }
 
+TEST_CASE("a key that was meant for root's password file keeps a new cluster from starting") {
+  const auto refuses = [](const std::string& key) {
+    return !configure(from_file(key + " secret").value()).value().new_cluster_mistake.empty();
+  };
+  for (const char* key :
+       {"initial-root-pasword-file:", "initialRootPasswordFile:", "root-password-file:", "initial-password-file:",
+        "METASTORE_INITIAL_ROOT_PASSWORD_FILE:", "auth:\n  initial-root-password-file:"})
+    CHECK_MESSAGE(refuses(key), key);
+  CHECK(!refuses("key-password-file:"));
+}
+
 TEST_CASE("a configuration file replaces flags and variables, and what is ignored gets a warning") {
   const std::vector<std::string_view> arguments = {"--name=typed"};
   const std::vector<std::string_view> variables = {"ETCD_MAX_WALS=many", "ETCD_CONFIG_FILE=a.yml"};
