@@ -331,7 +331,9 @@ void Sickness::check_actions() {
   const bool has_other_quorum = others * 2 > machines_.size();
   if (all.step_downs > (has_other_quorum ? kind_->step_downs : 0)) fail(Oracle::no_false_alarm, "a leader steps down");
   if (all.handovers > kind_->handovers) fail(Oracle::no_false_alarm, "a leader hands over");
-  if (all.send_aways > kind_->send_aways) fail(Oracle::no_false_alarm, "a member sends its clients away");
+  // If the first lost write blocks the reads too, the clients may return before the second one is lost.
+  const bool may_return = kind_->id == Kind::one_ways_mtu && value_bytes_ <= plan_.limits.peer_bulk_bytes;
+  if (all.send_aways > kind_->send_aways + may_return) fail(Oracle::no_false_alarm, "a member sends its clients away");
   if (kind_->id == Kind::cut_link && has_other_quorum && all.handovers == 0)
     fail(Oracle::avoids_sick_members, "the leader does not hand over");
   if (kind_->id == Kind::flapping_link && has_other_quorum && all.handovers < 2)
