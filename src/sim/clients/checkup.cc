@@ -14,6 +14,8 @@ constexpr std::string_view checkup_script =
     ;
 /// Its lines need less room in the store than this.
 constexpr std::int64_t checkup_bytes = 5'000;
+/// A backup can pass the mark, at three quarters of the pool, by one message of about 32 KiB.
+constexpr std::uint64_t backup_pool_bytes_min = 4 * 33'000;
 
 /// The time of a call while the leader hands over: the election, the first entry of its term, and the call itself. No
 /// election timeout is part of it.
@@ -200,6 +202,14 @@ void Checkup::check_probes() {
     probes_.clear();
     lines_.clear();
   }
+  // A member resets its slowest stream when the memory for responses is full, and one backup can fill so little.
+  probes_.remove_if([&](const Probe& probe) {
+    const bool is_evicted = probe.has_failed() && probe.line().starts_with("snapshot") &&
+                            probe.answer().ends_with(text(ErrorCode::leader_changed)) &&
+                            member().replica().config().limits.clients_bytes_max < backup_pool_bytes_min;
+    if (is_evicted && awaited_ == &probe) awaited_ = nullptr;
+    return is_evicted;
+  });
   probes_.remove_if([&](const Probe& probe) {
     const bool is_late =
         now > stepped_at_ + bound_ ||
