@@ -96,6 +96,6 @@ if part != 'threads'
     link_with: [sim_program_lib, sim_shrink_lib], dependencies: [sim_dep, playback_dep], install: true)
 endif
 # These tests need sim_dep.
-sim_member_test_sources = files('shrink/shrink_test.cc',
+sim_member_test_sources = files('page/diagram_test.cc', 'shrink/shrink_test.cc',
   'cluster/message_faults_test.cc', 'oracles/raft/leadership_test.cc',
   'oracles/suite/recording_oracles_test.cc', 'tools/text_file_posix.cc')

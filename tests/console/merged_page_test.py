@@ -19,7 +19,8 @@ class MergedPage(Elections):
 
     def test_a_long_page_says_what_it_leaves_out_and_shows_it_on_request(self):
         server = self.enterContext(Server(METASTORE))
-        run(LOAD_CLIENT, server.endpoint, "watch", "requests=600", "watchers=500", "in_flight=1")
+        # A page keeps 50,000 moments. With one put at a time, each has its own moments on any machine.
+        run(LOAD_CLIENT, server.endpoint, "put", "requests=30000", "keys=10", "value=8", "in_flight=1")
         server.terminate()
         chromium = self.open_page(server.data_directory)
         self.assertIn("are left out", chromium.evaluate("element('omitted').textContent"))
