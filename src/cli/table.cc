@@ -142,7 +142,7 @@ constexpr FlagRow undo[] = {
     history[0],
     skip_hash_check,
     {boolean, "apply", "", "",
-     "Write. Without it, the difference is only shown. It needs --revision, --time, --namespace or --from-snapshot."},
+     "Write the changes, instead of only showing them. Needs --revision, --time, --namespace or --from-snapshot."},
     {boolean, "revert-changed", "", "", "Also set changed keys to their earlier values."},
     {boolean, "delete-created", "", "", "Also delete keys that did not exist at the earlier point."},
     {boolean, "with-leased", "", "", "Include keys with leases. A key whose lease is gone comes back without one."},

@@ -84,11 +84,10 @@ std::string flag_text(const cli::AbsentFlag& flag, const std::string& value) {
 }
 
 cli::Suggestion suggestion_for(std::string key) {
-  for (char& letter : key)
-    letter = letter == '_' ? '-' : letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter | ' ') : letter;
+  std::ranges::replace(key, '_', '-');
   std::string letters = key;
   std::erase(letters, '-');
-  // To overlook this one would leave a new cluster open, so a rough resemblance is enough.
+  // An ignored root password would leave a new cluster open, so a rough resemblance to its key is enough.
   if (letters.ends_with("rootpasswordfile") || letters.ends_with("initialpasswordfile")) key = password_flag;
   cli::Suggestion suggestion(key);
   for (const cli::FlagRow& known : cli::member_flags()) suggestion.consider(known.name, std::string(known.name));

@@ -14,7 +14,7 @@ constexpr std::string_view checkup_script =
     ;
 /// Its lines need less room in the store than this.
 constexpr std::int64_t checkup_bytes = 5'000;
-/// A backup can pass the mark, at three quarters of the pool, by one message of about 32 KiB.
+/// A backup pauses once the pool is three quarters full. Its last message, about 32 KiB, must fit in the rest.
 constexpr std::uint64_t backup_pool_bytes_min = 4 * 33'000;
 
 /// The time of a call while the leader hands over: the election, the first entry of its term, and the call itself. No
@@ -202,7 +202,7 @@ void Checkup::check_probes() {
     probes_.clear();
     lines_.clear();
   }
-  // A member resets its slowest stream when the memory for responses is full, and one backup can fill so little.
+  // A member resets its slowest stream when the memory for responses is full. One backup can fill a tiny pool.
   probes_.remove_if([&](const Probe& probe) {
     const bool is_evicted = probe.has_failed() && probe.line().starts_with("snapshot") &&
                             probe.answer().ends_with(text(ErrorCode::leader_changed)) &&

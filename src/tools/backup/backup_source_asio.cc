@@ -80,9 +80,10 @@ port::StorageResult<Revision> BackupSource::fetch(port::File& file) {
   if (!fetched && has_avoided_ && is_passing(fetched.error()))
     fetched = client_.retry([&] { return attempt(file, false); }, 1);
   const std::string cause = fetched ? "" : client_.sentence(fetched.error());
-  // After the last attempt, the same check says whether another run could do harm.
+  // No attempt is left, but a spare voter would make it safe to run the command again.
   const auto demand = [this] { return demand_spare_voter(); };
-  if (has_spared_quorum_ && !(is_passing(fetched.error()) && client_.retry(demand, 1))) {
+  const auto finds_spare_voter = [&] { return is_passing(fetched.error()) && client_.retry(demand, 1); };
+  if (has_spared_quorum_ && !finds_spare_voter()) {
     return port::StorageError{"a member has vanished during the backup: " + loss_,
                               "no other member was asked for a snapshot, because the quorum may need it. Start or "
                               "replace the missing member, and run this again. To take the risk instead, name one "
@@ -107,8 +108,10 @@ BackupSource::Called BackupSource::demand_spare_voter() {
 }
 
 BackupSource::Called BackupSource::attempt(port::File& file, bool avoids_blamed) {
-  // The cause may be a damaged file, and the next member's may be damaged too.
-  if (Called spare = loss_.empty() ? Done{} : demand_spare_voter(); !spare) return spare;
+  if (!loss_.empty()) {
+    // A damaged file may have crashed that member, and the next member's file may be damaged too.
+    if (Called spare = demand_spare_voter(); !spare) return spare;
+  }
   if (Called listed = read_alarms(); !listed) return listed;
   const auto header = read_linearizably(client_);
   if (!header) return header.error();
@@ -163,8 +166,8 @@ BackupSource::Called BackupSource::download(port::File& file, std::uint64_t memb
   const bool is_damaged = failure.text.starts_with(text(ErrorCode::unreadable_database));
   if (is_damaged) damage_.insert_or_assign(client_.endpoint(), to_notation(failure.text));
   if (is_damaged || is(failure, ErrorCode::compacted)) return server::CallFailure{.text = failure.text};
-  // A balancer that chooses a member for each call keeps its connection when a member fails. So either this connection
-  // has led to `member`, or the fault lies before the members.
+  // A closed connection is harmless if `member` still responds. A balancer may have sent the call to another member,
+  // but such a balancer does not close the connection when that member fails.
   if (failure.kind == server::CallFailure::Kind::closed_by_server && still_responds(member)) return failure;
   // A member that responds with an error of its own is still there. A proxy's 429 only limits the rate of calls.
   const bool is_refused =
