@@ -27,7 +27,7 @@ seeds_repeated=12
 seeds_sanitized=8
 seeds_fresh=300
 seeds_of_three=30
-releases=(655dd7b 7a16fd9 f565f3b 5bf2ccc 1067928 cc935b4 98d261a f73b91f)
+releases=(655dd7b 7a16fd9 f565f3b 5bf2ccc 1067928 cc935b4 98d261a f73b91f a88646c)
 simulator=src/sim/metastore-sim
 # A higher JOBS starts more compilers, but no more tests. Beyond four, the longest test decides the time of a suite.
 test_jobs=$(smaller "$(smaller "$JOBS" 4)" "$(usable_jobs /)")

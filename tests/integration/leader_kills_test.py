@@ -105,7 +105,7 @@ class LeaderKills(unittest.TestCase):
             self.assertLessEqual(median, 1.1 * ELECTION_TIMEOUT)
             self.assertLessEqual(worst, 3 * ELECTION_TIMEOUT)
 
-    if RELEASE in ("f565f3b", "5bf2ccc", "1067928", "cc935b4", "98d261a", "f73b91f"):
+    if RELEASE in ("f565f3b", "5bf2ccc", "1067928", "cc935b4", "98d261a", "f73b91f", "a88646c"):
         def test_one_member_goes_back_to_the_release(self):
             with Cluster(FIRST_METASTORE) as cluster:
                 member = cluster.members[0]
