@@ -113,6 +113,7 @@ class LocalMember final : private port::MemberFacts {
     LogIndex applied_index() const override { return member.replica().progress().applied; }
     bool has_member(MemberId id) const override { return find(id) != nullptr; }
     bool has_voter(MemberId id) const override { return has_member(id) && !find(id)->is_learner; }
+    std::uint64_t memory_limit_bytes() const override { return member.memory().limit_bytes(); }
     const LocalMember& member;
   };
 

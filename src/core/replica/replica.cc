@@ -85,6 +85,7 @@ void Replica::step(const Input& input, Effects& effects) {
       },
       [&](const PeerReported& event) { parts_.health.on_report(now, event); },
       [&](const LinkChanged& event) { parts_.health.on_link(event); },
+      [&](const PeerMemoryLimit& event) { state_.peer_memory_limits[event.peer] = event.bytes; },
       [&](const ScrubEnded& event) { parts_.health.on_scrub(event); },
       [&](const Expelled&) { parts_.peers.on_expelled(now); },
       [&](const RejoinAsked& event) { parts_.replacements.on_asked(now, event); },

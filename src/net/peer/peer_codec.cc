@@ -93,13 +93,14 @@ std::string encode(const Ping& ping) {
     out.u64(urls.size());
     for (const std::string& url : urls) out.bytes(url);
   }
-  if (ping.report_number == 0 && ping.clock == WallTime()) return bytes;
+  if (ping.report_number == 0 && ping.clock == WallTime() && ping.memory_limit_bytes == 0) return bytes;
   out.u64(ping.report_number);
   write_value(out, ping.report);
   write_value(out, ping.is_receiving);
   write_value(out, ping.wants_probes);
   out.bytes(std::string(ping.padding, '\0'));
-  if (ping.clock != WallTime()) write_value(out, ping.clock);
+  write_value(out, ping.clock);
+  out.u64(ping.memory_limit_bytes);
   return bytes;
 }
 
@@ -179,6 +180,7 @@ Ping decode_ping(BytesView bytes) {
   if (in.ok()) ping.report_number = number;
   if (in.ok() && !in.at_end()) read_value(in, ping.clock);
   if (!in.ok()) ping.clock = {};
+  if (in.ok() && !in.at_end()) ping.memory_limit_bytes = in.u64();
   return ping;
 }
 

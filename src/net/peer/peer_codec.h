@@ -100,6 +100,8 @@ struct Ping {
   std::size_t padding = 0;    ///< So many zeros follow the report.
   // From 0.9 on.
   WallTime clock = {};  ///< The sender's, in a pong on the urgent lane. It is only for a warning. 0: none.
+  // From 0.10 on.
+  std::uint64_t memory_limit_bytes = 0;  ///< The sender's. 0: not told.
 };
 
 enum class RefusalReason : std::uint8_t {

@@ -10,12 +10,14 @@
 
 namespace metastore::net {
 
-/// The replica's member table. Its list of peers may also have entries from other sources, which are not passed on.
+/// What the link tells peers of its replica. The replica's list of peers may also have entries from other sources than
+/// its member table, and those are not passed on.
 class MemberTable {
  public:
   virtual LogIndex applied_index() const = 0;
   virtual bool has_member(MemberId id) const = 0;
   virtual bool has_voter(MemberId id) const = 0;
+  virtual std::uint64_t memory_limit_bytes() const = 0;
 
  protected:
   ~MemberTable() = default;

@@ -39,12 +39,16 @@ PeerChannel* PeerLink::channel(MemberId peer, Lane lane) const {
 Ping PeerLink::ping(MemberId to, std::uint64_t number, std::optional<LogIndex> known_there) {
   Ping made{.number = number, .run_id = self().run_id};
   context_.directory.attach(known_there, made);
+  if (context_.ports.table != nullptr) made.memory_limit_bytes = context_.ports.table->memory_limit_bytes();
   if (known_there) context_.health.attach(context_.ports.loop.now(), to, made);
   return made;
 }
 
 void PeerLink::on_ping(MemberId from, const Ping& received) {
   context_.health.on_ping(context_.ports.loop.now(), from, received);
+  if (const std::uint64_t bytes = received.memory_limit_bytes;
+      bytes != 0 && std::exchange(memory_limits_[from], bytes) != bytes)
+    context_.ports.inbox.post_for_next_turn(PeerMemoryLimit{from, bytes});
   if (context_.directory.learn(received.urls)) context_.ports.loop.run_soon(reconnect_);
 }
 

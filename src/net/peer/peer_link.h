@@ -90,6 +90,7 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
   Prng prng_;
   port::Task* contradicted_ = nullptr;
   std::set<MemberId> callers_;
+  std::map<MemberId, std::uint64_t> memory_limits_;  ///< As the replica knows them.
   std::optional<Roster> new_introduction_;
   std::optional<Roster> introduction_;
   std::unique_ptr<PeerInquiry> inquiry_;

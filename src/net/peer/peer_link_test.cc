@@ -245,5 +245,23 @@ TEST_CASE("a full queue keeps the first entries, so a peer that lacks many catch
   }
 }
 
+TEST_CASE("a replica learns the memory limit of a peer once, and again when it changes") {
+  Pair pair;
+  pair.meet();
+  pair.one.memory_limit = 256;
+  pair.run(Duration::seconds(3));
+  pair.one.memory_limit = 128;
+  pair.run(Duration::seconds(3));
+  const auto limits_at = [](const Member& member) {
+    std::vector<std::uint64_t> limits;
+    for (const Event& event : member.events) {
+      if (const auto* told = get_if<PeerMemoryLimit>(&event)) limits.push_back(told->bytes);
+    }
+    return limits;
+  };
+  CHECK(limits_at(*pair.two) == std::vector<std::uint64_t>{256, 128});
+  CHECK(limits_at(pair.one).empty());
+}
+
 }  // namespace
 }  // namespace metastore::net::peer_link_test

@@ -49,6 +49,7 @@ struct Member final : port::Inbox, port::Logger, MemberTable {
   LogIndex applied_index() const override { return applied; }
   bool has_member(MemberId) const override { return true; }
   bool has_voter(MemberId) const override { return true; }
+  std::uint64_t memory_limit_bytes() const override { return memory_limit; }
   void post(Event event) override {
     if (auto* message = get_if<Envelope>(&event)) {
       messages.push_back(std::move(*message));
@@ -72,6 +73,7 @@ struct Member final : port::Inbox, port::Logger, MemberTable {
   NetworkSim& network_;
   LoopSim loop;
   LogIndex applied;
+  std::uint64_t memory_limit = 0;
   std::vector<Envelope> messages;
   std::vector<Instant> arrived;
   std::vector<Event> events;

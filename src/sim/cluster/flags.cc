@@ -32,7 +32,9 @@ server::MemberOptions options_of(const Plan& plan, const MemberSettings& setting
   options.config.election_timeout = settings.election_timeout;
   options.config.checkpoint_interval = settings.checkpoint_interval;
   options.config.watch_progress_interval = plan.watch_progress_interval;
-  options.config.limits = options.sessions.limits = settings.limits;
+  options.config.limits = settings.limits;
+  if (start.machine == plan.tuning.large_machine) options.config.limits.memory_bytes_max *= 16;
+  options.sessions.limits = options.config.limits;
   options.config.quota_bytes = plan.quota_bytes;
   options.config.retention = {.period = plan.retention_period, .revisions = plan.retention_revisions};
   const Tuning& tuning = plan.tuning;

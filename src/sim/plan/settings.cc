@@ -51,6 +51,7 @@ void visit_tuning(AnyTuning& tuning, Field&& field) {
   field("skips_reconfig_check", "`--strict-reconfig-check=false`", tuning.skips_reconfig_check);
   field("defragments_at_start", "members defragment when they start", tuning.defragments_at_start);
   field("max_learners", "`--max-learners`", tuning.max_learners);
+  field("large_machine", "the machine that has 16 times the memory limit; 0: none", tuning.large_machine);
   field("avoid_sick_members", "`--avoid-sick-members`", tuning.avoids_sick_members);
   field("initial_root_password", "`--initial-root-password-file`; needs users and sockets", tuning.has_root_password);
   field("auto_rejoin", "`--auto-rejoin`", tuning.rejoins);

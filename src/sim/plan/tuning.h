@@ -39,6 +39,7 @@ struct Tuning {
   bool skips_reconfig_check = false;
   bool defragments_at_start = false;
   std::uint64_t max_learners = 1;
+  std::uint64_t large_machine = 0;   ///< The machine that has 16 times the memory limit. Not drawn.
   bool rejoins = false;              ///< --auto-rejoin
   std::uint64_t without_rejoin = 0;  ///< The machine that lacks this flag whenever it has data. Not drawn.
   std::uint64_t stale_flags = 0;     ///< The machine whose --initial-cluster names only itself after its first boot.

@@ -58,6 +58,9 @@ struct EventDescriber {
     return "link to " + raft::describe(event.peer) + (event.is_blocked ? " blocked" : " open") +
            (event.is_probed ? ", probed" : "");
   }
+  std::string operator()(const PeerMemoryLimit& event) {
+    return "peer " + raft::describe(event.peer) + " has a memory limit of " + std::to_string(event.bytes);
+  }
   std::string operator()(const ScrubEnded& event) { return event.has_finding ? "scrub failed" : "scrub passed"; }
   std::string operator()(const Expelled& event) { return "removed, reports " + raft::describe(event.by); }
   std::string operator()(const RejoinAsked& event) { return "asked to replace " + raft::describe(event.member); }

@@ -70,6 +70,14 @@ struct LinkChanged {
   METASTORE_FIELDS(peer, is_blocked, is_probed);
 };
 
+/// A peer has told its memory limit for the first time, or a new one.
+struct PeerMemoryLimit {
+  MemberId peer;
+  std::uint64_t bytes = 0;
+  bool operator==(const PeerMemoryLimit&) const = default;
+  METASTORE_FIELDS(peer, bytes);
+};
+
 /// The scrub has got a finding, or has lost it.
 struct ScrubEnded {
   bool has_finding = false;
@@ -272,7 +280,7 @@ using Event = Variant<Woken, Stopping, Envelope, LogWritten, ClientRequest, Batc
                       StreamRequestsEnded, StreamDrained, StreamClosed, CheckpointWritten, Defragmented, PeerConnected,
                       PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled, PasswordChecked, BackupRead,
                       RequestCanceled, MemoryCharged, Fetched, ConnectionFull, RejoinAsked, MemoryResized, EntriesRead,
-                      PeerReported, LinkChanged, ScrubEnded, BackupFailed>;
+                      PeerReported, LinkChanged, ScrubEnded, BackupFailed, PeerMemoryLimit>;
 
 struct Input {
   Instant now;

@@ -6,9 +6,23 @@
 #include "core/kv/authorization.h"
 #include "core/kv/command.h"
 #include "core/kv/cost.h"
+#include "core/raft/quorum.h"
 #include "core/replica/shared/write_backlog.h"
 
 namespace metastore {
+namespace {
+
+/// The lowest known memory limit, and its member. A member that is down counts, because it applies the entry later.
+std::pair<std::uint64_t, MemberId> smallest_member(const ReplicaState& state) {
+  std::pair smallest(state.memory.limit_bytes(), state.config.member);
+  for (const MemberId id : raft::all_members(state.raft.conf_state())) {
+    if (const auto told = state.peer_memory_limits.find(id); told != state.peer_memory_limits.end())
+      smallest = std::min(smallest, {told->second, id});
+  }
+  return smallest;
+}
+
+}  // namespace
 
 std::optional<ErrorCode> rewrite_refusal(const ReplicaState& state, BytesView command,
                                          std::vector<LogLine>& log_lines) {
@@ -19,12 +33,19 @@ std::optional<ErrorCode> rewrite_refusal(const ReplicaState& state, BytesView co
   // The entries before it can make each value as large as a request, but cannot add more bytes than they have.
   const std::uint64_t bytes = std::min(kv::rewritten_bytes(state.store(), *txn, value_bytes_max),
                                        kv::rewritten_bytes(state.store(), *txn) + state.raft.unapplied_bytes());
+  if (bytes <= 2 * value_bytes_max) return std::nullopt;
+  const auto [limit_bytes, member] = smallest_member(state);
+  Memory smallest = state.memory;
+  smallest.resize(limit_bytes);
   // A value is in the store and in the engine's pages at once. The other half is for all other work.
-  if (bytes <= std::max(left_of(state.memory.usable(), state.memory.kept()) / 4, 2 * value_bytes_max))
-    return std::nullopt;
+  if (bytes <= left_of(smallest.usable(), smallest.kept()) / 4) return std::nullopt;
   // The refusal must not tell the size of values to a user who may not write them.
   if (const auto denial = kv::denial(state.applier->accounts(), state.lessor(), *decoded)) return denial;
-  log_lines.push_back(limit_line(&Limits::memory_bytes_max));
+  std::vector<LogField>& fields = log_lines.emplace_back(limit_line(&Limits::memory_bytes_max)).fields;
+  fields.push_back({"member-id", raft::describe(member)});
+  fields.push_back({"memory-limit", limit_bytes});
+  fields.push_back(
+      {"advice", std::string("a transaction with ignore_value rewrites too much for this member; split it")});
   return ErrorCode::too_many_requests;
 }
 

@@ -19,8 +19,8 @@
 
 namespace metastore {
 
-/// The error for a txn that could rewrite more than this member has memory for, if it followed the member's last entry.
-/// Only the leader knows all entries before it, so the leader must ask again.
+/// The error for a txn that could rewrite more than the smallest member has memory for, if it followed this member's
+/// last entry. Only the leader knows all entries before it, so the leader must ask again.
 std::optional<ErrorCode> rewrite_refusal(const ReplicaState& state, BytesView command, std::vector<LogLine>& log_lines);
 
 class Rewrites {

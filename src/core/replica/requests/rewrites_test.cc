@@ -157,5 +157,36 @@ TEST_CASE("a small member applies the committed rewrites of a large one as fast 
   CHECK(small.replica.status().revision == large.replica.status().revision);
 }
 
+TEST_CASE("the member with the lowest known memory limit decides whether a rewrite is refused") {
+  testing::Cluster cluster(3, with_memory(1'024));
+  cluster.begin();
+  const std::uint64_t leader = cluster.leader();
+  const MemberId small(cluster.follower());
+  std::uint64_t id = 0;
+  const auto error_of = [&](kv::Method method, Bytes request) {
+    cluster.ask(leader, ++id, method, std::move(request));
+    REQUIRE(cluster.run_until([&] { return cluster.at(leader).has_answered(id); }));
+    return cluster.at(leader).error(id);
+  };
+  for (int key = 0; key < 20; ++key)
+    REQUIRE(!error_of(kv::Method::put, testing::put(key_of(key), std::string(value_bytes, 'v'))));
+  CHECK(!error_of(kv::Method::txn, rewrite(20)));
+  cluster.post(leader, PeerMemoryLimit{small, 64 << 20});
+  cluster.crash(small.value());
+  CHECK(error_of(kv::Method::txn, rewrite(20)) == ErrorCode::too_many_requests);
+  CHECK(!error_of(kv::Method::txn, rewrite(10)));
+  SUBCASE("until it has more memory") { cluster.post(leader, PeerMemoryLimit{small, 1'024 << 20}); }
+  SUBCASE("until it is removed") {
+    etcdserverpb::MemberRemoveRequest removal;
+    removal.set_id(small.value());
+    for (const std::uint64_t n : cluster.up()) {
+      if (n != leader) cluster.post(leader, PeerConnected{MemberId(n)});
+    }
+    cluster.run(Duration::seconds(6));
+    REQUIRE(!error_of(kv::Method::member_remove, testing::encoded(removal)));
+  }
+  CHECK(!error_of(kv::Method::txn, rewrite(20)));
+}
+
 }  // namespace
 }  // namespace metastore::rewrites_test

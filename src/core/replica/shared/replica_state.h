@@ -4,6 +4,7 @@
 #define METASTORE_CORE_REPLICA_SHARED_REPLICA_STATE_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -81,8 +82,9 @@ struct ReplicaState {
   std::uint64_t last_proposal_id;
   /// False while its memory is needed for a snapshot. The member then applies nothing, and refuses clients.
   bool has_store = true;
+  std::map<MemberId, std::uint64_t> peer_memory_limits;  ///< The last one that each peer has told this run.
   METASTORE_FIELDS(memory, raft, raft_output, sent, applier, holds, members, cluster_version, applied_index,
-                   unsaved_entries_bytes, counts, last_proposal_id, has_store);
+                   unsaved_entries_bytes, counts, last_proposal_id, has_store, peer_memory_limits);
 };
 
 }  // namespace metastore
