@@ -56,6 +56,7 @@ bool Accounts::erase_user(BytesView name) {
   const auto found = users_.find(name);
   if (found == users_.end()) return false;
   for (const std::string& role : found->second.roles) grants_.erase({role, found->first});
+  password_revisions_.erase(found->first);
   users_.erase(found);
   return true;
 }
@@ -65,6 +66,24 @@ Done Accounts::commit(Names& changed, BytesView name) {
   ++revision_;
   on_change();
   return {};
+}
+
+std::uint64_t Accounts::password_revision(BytesView name) const {
+  const std::uint64_t* const known = find_in(password_revisions_, name);
+  return known != nullptr ? *known : loaded_revision_;
+}
+
+Done Accounts::commit_password(BytesView name) {
+  password_revisions_[std::string(name)] = revision_ + 1;
+  return commit(changes_.users, name);
+}
+
+void Accounts::continue_passwords(const Accounts& former) {
+  for (const auto& [name, user] : users_) {
+    const User* const before = former.find_user(name);
+    if (before != nullptr && before->password_hash == user.password_hash)
+      password_revisions_[name] = former.password_revision(name);
+  }
 }
 
 void Accounts::adopt(const Accounts& other) {
@@ -100,7 +119,7 @@ Status<> Accounts::add_user(BytesView name, User user) {
   if (name.size() > name_bytes_max) return ErrorCode::name_too_long;
   if (users_.contains(name)) return ErrorCode::user_exists;
   restore(name, std::move(user));
-  return commit(changes_.users, name);
+  return commit_password(name);
 }
 
 Status<> Accounts::delete_user(BytesView name) {
@@ -113,7 +132,7 @@ Status<> Accounts::change_password(BytesView name, std::string password_hash) {
   User* user = find_in(users_, name);
   if (user == nullptr) return ErrorCode::user_not_found;
   if (!user->has_no_password) user->password_hash = std::move(password_hash);
-  return commit(changes_.users, name);
+  return commit_password(name);
 }
 
 Status<> Accounts::grant_role(BytesView name, BytesView role) {

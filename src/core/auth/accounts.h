@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "core/auth/caller.h"
 #include "core/auth/role.h"
 #include "core/base/bytes.h"
 #include "core/base/fields.h"
@@ -50,6 +51,12 @@ class Accounts {
   /// Whether any role has such a range.
   bool has_empty_start() const;
   std::uint64_t hash() const;
+  /// Whether the caller is a user whose password may have changed since its login. Only this member knows that, so no
+  /// entry may depend on it. After a start, each password counts as set at the loaded revision.
+  bool is_outdated(const Caller& caller) const {
+    return caller.kind == Caller::Kind::user && caller.proven_at < revision_ &&
+           caller.proven_at < password_revision(caller.name.view());
+  }
 
   Status<> enable();
   void disable();
@@ -66,13 +73,16 @@ class Accounts {
   /// These restore the state from rows, before hash() is first called.
   void restore(bool is_enabled, std::uint64_t revision) {
     is_enabled_ = is_enabled;
-    revision_ = revision;
+    revision_ = loaded_revision_ = revision;
+    password_revisions_.clear();
   }
   void restore(BytesView name, User user);
   void restore(BytesView name, Role role) { roles_[std::string(name)] = std::move(role); }
 
   /// Replaces everything by the contents of `other`.
   void adopt(const Accounts& other);
+  /// This state replaces `former`. Keeps what that knew about the passwords that are still the same.
+  void continue_passwords(const Accounts& former);
 
   struct Changes {
     bool any = false;
@@ -86,6 +96,9 @@ class Accounts {
  private:
   void on_change();
   void on_loaded();
+  std::uint64_t password_revision(BytesView name) const;
+  /// Ends a change that has set the user's password.
+  Done commit_password(BytesView name);
   /// Returns false if there is no such user.
   bool erase_user(BytesView name);
   /// Ends a change of one user or role.
@@ -97,10 +110,12 @@ class Accounts {
   std::map<std::string, Role, std::less<>> roles_;
   std::set<std::pair<std::string, std::string>> grants_;  ///< Each role with each user that has it.
   Changes changes_;
+  std::uint64_t loaded_revision_ = 0;
+  std::map<std::string, std::uint64_t, std::less<>> password_revisions_;  ///< Of users. The default is the above.
   mutable std::optional<std::uint64_t> hash_;    ///< None: to be computed again since the last change.
   mutable std::optional<bool> has_empty_start_;  ///< The same.
   // Rebuilt: grants_, has_empty_start_.
-  METASTORE_FIELDS(is_enabled_, revision_, users_, roles_, changes_, hash_);
+  METASTORE_FIELDS(is_enabled_, revision_, users_, roles_, changes_, hash_, loaded_revision_, password_revisions_);
 };
 
 }  // namespace metastore::auth

@@ -36,6 +36,8 @@ struct Caller {
   static Caller user(BytesView name, std::uint64_t revision = ageless) {
     return {Kind::user, Bytes::copy_of(name), revision};
   }
+  /// Whether its proof rests on a password, and not on a certificate.
+  bool has_logged_in() const { return kind == Kind::token || (kind == Kind::user && proven_at != ageless); }
   /// Whether both have the same proof, from whichever address.
   bool operator==(const Caller& other) const {
     return kind == other.kind && name == other.name && proven_at == other.proven_at && expires_at == other.expires_at;

@@ -402,6 +402,7 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
   if (const auth::Accounts& accounts = image.applier->accounts();
       accounts.is_enabled() && accounts.revision() == state_.accounts().revision())
     image.applier->tokens() = std::move(state_.applier->tokens());
+  image.applier->accounts().continue_passwords(state_.accounts());
   image.applier->lessor().set_note_interval(state_.config.lease_note_interval());
   state_.applier = std::move(image.applier);
   state_.members = std::move(image.members);

@@ -142,4 +142,30 @@ TEST_CASE("a password is checked again if users change before its token is issue
         ErrorCode::invalid_auth_token);
 }
 
+TEST_CASE("a token manages nothing after its user has got a new password, also at a member that lags") {
+  Secured cluster;
+  cluster.enable();
+  const std::uint64_t leader = cluster.leader();
+  const std::uint64_t lagging = cluster.follower();
+  const auth::Caller jwt = auth::Caller::user("root", cluster.at(leader).replica.accounts().revision());
+  const auth::Caller simple = cluster.log_in();
+  CHECK(!cluster.call(lagging, kv::Method::role_add, two_texts("first"), jwt));
+  CHECK(!cluster.call(lagging, kv::Method::user_change_password, two_texts("alice"), jwt));
+  CHECK(!cluster.call(lagging, kv::Method::role_add, two_texts("second"), jwt));
+  cluster.isolated = {lagging};
+  REQUIRE(!cluster.call(leader, kv::Method::user_change_password, two_texts("root")));
+  cluster.isolated = {};
+  for (const auth::Caller& caller : {jwt, simple})
+    cluster.start_call(lagging, kv::Method::role_add, two_texts("third"), caller);
+  CHECK(cluster.end_call(lagging) == ErrorCode::invalid_auth_token);
+  CHECK(cluster.at(lagging).error(cluster.last - 1) == ErrorCode::invalid_auth_token);
+  cluster.run(Duration::seconds(2));
+  cluster.crash(lagging);
+  cluster.restart(lagging);
+  cluster.begin();
+  CHECK(cluster.call(lagging, kv::Method::role_add, two_texts("third"), jwt) == ErrorCode::invalid_auth_token);
+  const auth::Caller fresh = auth::Caller::user("root", cluster.at(leader).replica.accounts().revision());
+  CHECK(!cluster.call(lagging, kv::Method::role_add, two_texts("third"), fresh));
+}
+
 }  // namespace metastore::testing

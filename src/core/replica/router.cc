@@ -45,6 +45,16 @@ bool do_tombstones_fit(const kv::Request& request, const ReplicaState& state) {
   return visit([&](const auto& body) { return room_after(body, state.store(), room / 2); }, request.body()) > 0;
 }
 
+/// An entry that manages the cluster is judged by the name of its user alone. So a member must not propose one for a
+/// token before it has caught up, or it could overlook a new password.
+bool needs_current_password(const ClientRequest& client) {
+  using enum kv::Method;
+  const kv::Method method = client.method;
+  return client.caller.has_logged_in() &&
+         ((kv::is_auth(method) && method != authenticate) || method == compact || method == alarm ||
+          method == member_add || method == member_remove || method == member_update || method == member_promote);
+}
+
 }  // namespace
 
 bool Router::turns_away(RequestId id, Effects& effects) {
@@ -60,7 +70,8 @@ bool Router::turns_away(RequestId id, Effects& effects) {
 void Router::on_request(Instant now, const ClientRequest& client, Effects& effects) {
   // The last member may have published its level a moment ago.
   const bool may_be_capable = kv::is_auth(client.method) && !state_.can_change_accounts();
-  if (!state_.is_behind(client.caller) && !may_be_capable && !state_.denies_on_arrival(now, client))
+  if (!state_.is_behind(client.caller) && !may_be_capable && !needs_current_password(client) &&
+      !state_.denies_on_arrival(now, client))
     return dispatch(now, client, effects);
   if (hold(now, client.id, client.deadline, effects)) calls_.admissions.add(client.id, client);
 }

@@ -327,6 +327,7 @@ class AccountingWriter {
 }  // namespace
 
 auth::Caller identified(const Replica& replica, auth::Caller caller, Instant now) {
+  if (replica.accounts().is_outdated(caller)) return {auth::Caller::Kind::bad_token};
   if (caller.kind != auth::Caller::Kind::token) return caller;
   const BytesView user = replica.applier().tokens().user_of(caller.name.view(), now - replica.config().token_ttl);
   return user.empty() ? auth::Caller{auth::Caller::Kind::bad_token} : auth::Caller::user(user);

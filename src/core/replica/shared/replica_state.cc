@@ -80,7 +80,7 @@ auth::Caller ReplicaState::identify(Instant now, const auth::Caller& caller) {
     expire_tokens(now);
     if (auto user = applier->tokens().use(caller.name.view(), now))
       return {Kind::user, *std::move(user), accounts().revision()};
-  } else if (caller.kind != Kind::bad_token && now < caller.expires_at) {
+  } else if (caller.kind != Kind::bad_token && now < caller.expires_at && !accounts().is_outdated(caller)) {
     return caller;
   }
   return {accounts().is_enabled() ? Kind::bad_token : Kind::anonymous};

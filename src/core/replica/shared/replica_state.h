@@ -50,6 +50,7 @@ struct ReplicaState {
   /// Whether the caller's token may come from an entry that this member has not applied yet.
   bool is_behind(const auth::Caller& caller) const;
   /// Replaces a token by its user, at the current auth revision. Without authentication, tokens are ignored.
+  /// A new password makes the tokens of its user invalid.
   auth::Caller identify(Instant now, const auth::Caller& caller);
   /// Why the applied state denies the request; none if it permits it.
   std::optional<ErrorCode> denial(Instant now, const auth::Caller& caller, const kv::Request::Body& request);

@@ -21,6 +21,8 @@ bool is_root_certificate(const auth::Caller& caller) {
   return caller.name.view() == "root" && caller.proven_at == auth::ageless;
 }
 
+Principal principal_of(const auth::Caller& caller) { return {std::string(caller.name.view()), caller.proven_at}; }
+
 Ruling answer_of_watch(const Chunk& chunk) {
   if (chunk.parts.empty()) return std::nullopt;
   for (const ErrorCode denial : denials) {
@@ -69,8 +71,10 @@ void AccessOracle::begin(View& view, Call& call, Instant now, BytesView message,
   }
   call.wish = wish_of(call.method, message);
   const LogIndex applied = replica.status().applied_index;
+  // A token manages nothing once any member has applied a new password.
+  const LogIndex known = call.wish->needs_root && call.wish->is_ordered ? applied_ : applied;
   if (caller.kind == CallerKind::token) {
-    const auto user = model_at(std::max(applied, LogIndex(caller.proven_at))).user_of(caller.name.view());
+    const auto user = model_at(std::max(known, LogIndex(caller.proven_at))).user_of(caller.name.view());
     const auto use = view.tokens.find(caller.proven_at);
     const auto shares_it = [&](const auto& other) { return &other.second != &call && other.second.caller == caller; };
     const bool has_expired = use != view.tokens.end() && now > use->second.latest + token_ttl_ &&
@@ -83,7 +87,7 @@ void AccessOracle::begin(View& view, Call& call, Instant now, BytesView message,
         call.principals.push_back({*user, model_at(applied).revision()});
     }
   } else if (caller.kind != CallerKind::bad_token && now < caller.expires_at) {
-    call.principals = {{std::string(caller.name.view()), caller.proven_at}};
+    if (!model_at(known).has_newer_password(principal_of(caller))) call.principals = {principal_of(caller)};
   }
   call.wish->is_ordered ? consider(call, model_at(applied_), applier_.lessor())
                         : consider(call, model_at(applied), replica.lessor());
@@ -152,7 +156,17 @@ void AccessOracle::on_effects(std::uint64_t machine, Instant now, const Effects&
   for (const StreamEnd& ended : effects.stream_ends) end(view, ended.id, now, ended.error.value_or(ErrorCode::stopped));
 }
 
+bool AccessOracle::may_be_outdated(const Principal& principal) const {
+  // A leader checks the keep-alives of its followers, so the start of any member counts.
+  const auto is_from_before = [&](const auto& machine) {
+    return principal.auth_revision < model_at(machine.second.lost_up_to).revision();
+  };
+  const auto has_newer_password = [&](const auto& model) { return model.second.has_newer_password(principal); };
+  return std::ranges::any_of(machines_, is_from_before) || std::ranges::any_of(models_, has_newer_password);
+}
+
 bool AccessOracle::may_be_bad(const View& view, const auth::Caller& caller, Instant now) const {
+  if (caller.kind == CallerKind::user && may_be_outdated(principal_of(caller))) return true;
   if (caller.kind != CallerKind::token) return caller.kind == CallerKind::bad_token || now >= caller.expires_at;
   if (!model_at(std::max(view.applied, LogIndex(caller.proven_at))).user_of(caller.name.view())) return true;
   const auto use = view.tokens.find(caller.proven_at);

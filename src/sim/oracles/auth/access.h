@@ -65,6 +65,8 @@ class AccessOracle {
   static void consider(Call& call, const AccessModel& model, const lease::Lessor& leases);
   /// `answer`: none if the call succeeded.
   void end(View& view, RequestId id, Instant now, Ruling answer);
+  /// Whether the password has changed since the login, or a member may not know that it has not.
+  bool may_be_outdated(const Principal& principal) const;
   bool may_be_bad(const View& view, const auth::Caller& caller, Instant now) const;
   void complain(std::string what);
 

@@ -69,6 +69,8 @@ class AccessModel {
   Ruling execute(kv::Method method, BytesView message);
   /// The user of a token that was issued and not revoked.
   std::optional<std::string> user_of(BytesView digest) const;
+  /// Whether the user was added or got a new password after the principal's revision.
+  bool has_newer_password(const Principal& principal) const;
 
  private:
   /// The kind of access by key and range end.
@@ -80,6 +82,7 @@ class AccessModel {
   bool is_enabled_ = false;
   std::uint64_t revision_ = 1;
   std::map<std::string, std::set<std::string>> users_;
+  std::map<std::string, std::uint64_t> password_revisions_;
   std::map<std::string, Grants> roles_;
   std::map<std::string, std::string, std::less<>> tokens_;
 };
