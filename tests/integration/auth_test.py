@@ -11,6 +11,7 @@ import urllib.request
 from pathlib import Path
 
 from tests.integration.authority import Authority
+from tests.integration.http_client import HttpClient
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
 from tests.leftovers import temporary_directory
 from tests.options import ETCD, METASTORE
@@ -152,6 +153,21 @@ class Auth(unittest.TestCase):
         verifier = self.serve(f"--auth-token=jwt,sign-method=EdDSA,pub-key={public}")
         self.assertIsNone(put(verifier, token))
         self.assertIn("verify-only", log_in(verifier))
+
+    def test_a_new_password_ends_the_watches_and_the_management_of_a_jwt(self):
+        server = self.serve(f"--auth-token=jwt,sign-method=HS256,priv-key={self.key('secret')}")
+        token = log_in(server)
+        watch = HttpClient(self, server.endpoint, {"Authorization": token}).open(
+            "POST", "/v3/watch", {"create_request": {"key": "aw=="}})
+        self.assertIn(b"created", watch.readline())
+        self.assertNotIn("error", post(server, "auth/role/add", token, name="first"))
+        self.assertIsNone(put(server, log_in(server)))
+        self.assertIn(b"events", watch.readline())
+        self.assertNotIn("error", post(server, "auth/user/changepw", token, name="root", password=PASSWORD))
+        self.assertEqual(INVALID, post(server, "auth/role/add", token, name="second")["error"])
+        self.assertIsNone(put(server, log_in(server)))
+        self.assertEqual("etcdserver: server stopped", json.loads(watch.read())["error"]["message"])
+        self.assertIn("ended a watch", server.log())
 
     def test_the_claims_of_a_jwt_are_checked(self):
         server = self.serve(f"--auth-token=jwt,sign-method=HS256,priv-key={self.key('secret')}")

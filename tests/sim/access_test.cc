@@ -182,7 +182,8 @@ TEST_CASE("random requests of random users are permitted and denied as the model
     run_users(seed, requests_a_seed, counts);
   for (const auto& row : counts.rows()) {
     MESSAGE(row.first, ": ", row.second);
-    CHECK(row.second > 0);
+    // This member's watches are closed at once. Those of seeds stay open.
+    CHECK((row.second > 0) == (row.first != "judged: O7 watches ended with their permission"));
   }
 }
 

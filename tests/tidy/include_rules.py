@@ -13,7 +13,7 @@ MAY_INCLUDE = {
     "core/raft": ["core/base"],
     "core/mvcc": ["core/base"],
     "core/lease": ["core/base"],
-    "core/watch": ["core/base", "core/mvcc", "core/kv"],
+    "core/watch": ["core/base", "core/mvcc", "core/auth", "core/kv"],
     "core/auth": ["core/base"],
     "core/kv": ["core/base", "core/mvcc", "core/lease", "core/auth"],
     "core/replica": ["core/base", "core/raft", "core/mvcc", "core/lease", "core/watch", "core/auth", "core/kv"],

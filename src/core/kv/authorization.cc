@@ -89,16 +89,18 @@ struct Demand {
   void operator()(const auto&) { raise(Rank::root); }
 };
 
-/// Jumps from one permitted interval to the next, so the cost does not grow with the number of keys.
-bool is_met(const Need& need, const auth::Accounts& accounts, const auth::User& user, const Demand& demand) {
+/// Jumps from one permitted interval to the next, so the cost does not grow with the number of keys. `lessor` may be
+/// null for a range.
+bool is_met(const Need& need, const auth::Accounts& accounts, const auth::User& user, auth::EmptyStart rule,
+            const lease::Lessor* lessor) {
   const auto first_needed = [&](BytesView from) -> std::optional<BytesView> {
-    if (const auto* lease = get_if<LeaseId>(&need.keys)) return demand.lessor.first_key(*lease, from);
+    if (const auto* lease = get_if<LeaseId>(&need.keys)) return lessor->first_key(*lease, from);
     const auto& range = get_as<mvcc::KeyRange>(need.keys);
     if (from.empty()) return range.key;
     return range.contains(from) ? std::optional(from) : std::nullopt;
   };
   for (std::optional<BytesView> key = first_needed(""); key.has_value();) {
-    const std::optional<BytesView> end = accounts.reach(user, *key, need.access, demand.rule);
+    const std::optional<BytesView> end = accounts.reach(user, *key, need.access, rule);
     if (!end.has_value()) return false;
     if (*end == auth::no_end) break;
     key = first_needed(*end);
@@ -121,7 +123,7 @@ std::optional<ErrorCode> judge(const auth::Accounts& accounts, const auth::Calle
   if (demand.rank == Rank::user && (is_root || demand.needs.empty())) return std::nullopt;
   if (caller.proven_at < accounts.revision()) return ErrorCode::auth_old_revision;
   if (user == nullptr) return ErrorCode::permission_denied;
-  const auto meets = [&](const Need& need) { return is_met(need, accounts, *user, demand); };
+  const auto meets = [&](const Need& need) { return is_met(need, accounts, *user, demand.rule, &demand.lessor); };
   if (is_root || std::ranges::all_of(demand.needs, meets)) return std::nullopt;
   return ErrorCode::permission_denied;
 }
@@ -144,6 +146,14 @@ std::optional<ErrorCode> denial(const auth::Accounts& accounts, const lease::Les
 std::optional<ErrorCode> denial(const auth::Accounts& accounts, const lease::Lessor& lessor, const Command& command,
                                 auth::EmptyStart rule) {
   return flatten_and_judge(accounts, lessor, command.caller, command.body, rule);
+}
+
+bool may_still_read(const auth::Accounts& accounts, const auth::Caller& caller, mvcc::KeyRange range) {
+  if (caller.kind != auth::Caller::Kind::user) return caller.kind == auth::Caller::Kind::member;
+  const auth::User* user = accounts.find_user(caller.name.view());
+  if (user == nullptr || accounts.is_outdated(caller)) return false;
+  return user->roles.contains(auth::root) ||
+         is_met({range, Access::read}, accounts, *user, auth::EmptyStart::permits_nothing, nullptr);
 }
 
 }  // namespace metastore::kv

@@ -21,6 +21,10 @@ std::optional<ErrorCode> denial(const auth::Accounts& accounts, const lease::Les
 std::optional<ErrorCode> denial(const auth::Accounts& accounts, const lease::Lessor& lessor, const Command& command,
                                 auth::EmptyStart rule = auth::EmptyStart::permits_range);
 
+/// Whether a caller that was permitted earlier may read the range now. Its proof stays good until its password changes.
+/// Requires: authentication is enabled.
+bool may_still_read(const auth::Accounts& accounts, const auth::Caller& caller, mvcc::KeyRange range);
+
 }  // namespace metastore::kv
 
 #endif  // METASTORE_CORE_KV_AUTHORIZATION_H_

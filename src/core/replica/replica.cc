@@ -29,6 +29,7 @@ Replica::Replica(const Config& config, Recovered recovered, Instant now)
     : state_(config, std::move(recovered), now),
       calls_(state_.config, state_.holds, state_.memory),
       parts_(state_, calls_, now) {
+  calls_.watches.access().follow(state_.accounts());
   calls_.watches.on_applied(state_.store());
   charge_memory();
 }
@@ -162,6 +163,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   std::vector<watch::Response> responses;
   calls_.watches.flush(state_.store(), state_.header(), now, responses);
   Calls::send(std::move(responses), effects);
+  calls_.end_denied_watches(effects);
   calls_.large_answers.expire(now, effects);
   grant(effects);
   calls_.after_grants(now, store().values().lent_bytes() > 0, effects);
@@ -405,6 +407,7 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
   image.applier->accounts().continue_passwords(state_.accounts());
   image.applier->lessor().set_note_interval(state_.config.lease_note_interval());
   state_.applier = std::move(image.applier);
+  calls_.watches.access().follow(state_.accounts());
   state_.members = std::move(image.members);
   state_.cluster_version = std::move(image.cluster_version);
   state_.applied_index = image.applied.index;

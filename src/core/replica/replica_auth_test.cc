@@ -15,7 +15,7 @@ Bytes two_texts(BytesView first, BytesView second = "") {
 
 /// Three members, and calls that wait for their ends.
 struct Secured : Cluster {
-  Secured() : Cluster(3) { begin(); }
+  explicit Secured(const Config& base = test_config()) : Cluster(3, base) { begin(); }
 
   void start_call(std::uint64_t n, kv::Method method, Bytes message, const auth::Caller& caller) {
     post(n, ClientRequest{.id = RequestId(++last), .method = method, .message = std::move(message), .caller = caller});
@@ -47,7 +47,130 @@ struct Secured : Cluster {
   std::uint64_t last = 0;
 };
 
+/// Alice may read the keys from "a" to "c", and watches them at a follower.
+struct Watched : Secured {
+  static constexpr RequestId stream{1'000};
+
+  explicit Watched(bool has_token = true, const Config& base = test_config()) : Secured(base), member(follower()) {
+    enable();
+    change(kv::Method::role_add, two_texts("readers"));
+    permit("a", "b");
+    permit("b", "c");
+    change(kv::Method::user_grant_role, two_texts("alice", "readers"));
+    run(Duration::seconds(1));
+    auth::Caller alice =
+        auth::Caller::user("alice", has_token ? at(member).replica.accounts().revision() : auth::ageless);
+    if (has_token) alice.expires_at = now() + Duration::seconds(2);
+    etcdserverpb::WatchRequest request;
+    request.mutable_create_request()->set_key("a");
+    request.mutable_create_request()->set_range_end("c");
+    post(member, StreamOpened{.id = stream, .method = kv::Method::watch, .caller = alice});
+    post(member, StreamRequest{stream, encoded(request)});
+    REQUIRE(events_after(kv::Method::put, put("a", "v")) == 1);
+  }
+
+  void change(kv::Method method, Bytes message) { REQUIRE(!call(leader(), method, std::move(message))); }
+  void permit(const std::string& key, const std::string& end) {
+    etcdserverpb::AuthRoleGrantPermissionRequest request;
+    request.set_name("readers");
+    request.mutable_perm()->set_key(key);
+    request.mutable_perm()->set_range_end(end);
+    change(kv::Method::role_grant_permission, encoded(request));
+  }
+  void revoke_b() {
+    etcdserverpb::AuthRoleRevokePermissionRequest request;
+    request.set_role("readers");
+    request.set_key("b");
+    request.set_range_end("c");
+    change(kv::Method::role_revoke_permission, encoded(request));
+  }
+  int events_after(kv::Method method, Bytes message) {
+    change(method, std::move(message));
+    isolated.clear();
+    run(Duration::seconds(3));
+    int events = 0;
+    for (const auto& response : at(member).received<etcdserverpb::WatchResponse>(stream))
+      events += response.events_size();
+    return events;
+  }
+  bool gets(const std::string& key) { return events_after(kv::Method::put, put(key, "v")) > 0; }
+  bool has_ended() { return at(member).stream_ends == std::vector<StreamEnd>{{stream, ErrorCode::stopped}}; }
+
+  const std::uint64_t member;
+};
+
+Bytes new_password(const std::string& user) {
+  etcdserverpb::AuthUserChangePasswordRequest request;
+  request.set_name(user);
+  request.set_hashedpassword("bmV3");
+  return encoded(request);
+}
+
 }  // namespace
+
+TEST_CASE("a watch ends at the first event that its user may no longer read, and not before") {
+  Watched watched;
+  watched.revoke_b();
+  watched.permit("b", "c");
+  watched.change(kv::Method::user_change_password, new_password("root"));
+  CHECK(watched.gets("b"));
+  watched.revoke_b();
+  CHECK(watched.gets("a"));
+  CHECK(watched.at(watched.member).stream_ends.empty());
+  CHECK(!watched.gets("b"));
+  CHECK(watched.has_ended());
+}
+
+TEST_CASE("a new password ends a watch with a token, and a deleted user ends any watch") {
+  for (const bool has_token : {true, false}) {
+    Watched watched(has_token);
+    watched.change(kv::Method::user_change_password, new_password("alice"));
+    CHECK(watched.gets("a") == !has_token);
+    watched.change(kv::Method::user_delete, two_texts("alice"));
+    CHECK(!watched.gets("a"));
+    CHECK(watched.has_ended());
+  }
+}
+
+TEST_CASE("a watcher gets no part of a large revision that its user may no longer read") {
+  Config config = test_config();
+  config.limits.watch_catch_up_records = 2;
+  Watched watched(true, config);
+  etcdserverpb::TxnRequest txn;
+  for (const char* key : {"a1", "a2", "a3", "a4", "b1"}) txn.add_success()->mutable_request_put()->set_key(key);
+  CHECK(watched.events_after(kv::Method::txn, encoded(txn)) == 5);
+  watched.revoke_b();
+  CHECK(watched.events_after(kv::Method::txn, encoded(txn)) == 0);
+  CHECK(watched.has_ended());
+}
+
+TEST_CASE("a watcher that catches up after a snapshot is judged by the users of that snapshot") {
+  Config config = test_config();
+  config.limits.log_entries_kept = 1;
+  for (const std::string user : {"root", "alice"}) {
+    Watched watched(true, config);
+    watched.isolated = {watched.member};
+    watched.change(kv::Method::user_change_password, new_password(user));
+    for (int i = 0; i < 10; ++i) watched.change(kv::Method::put, put("b", "v"));
+    watched.run(Duration::seconds(15));
+    CHECK(watched.gets("z") == (user == "root"));
+    CHECK(watched.has_ended() == (user == "alice"));
+    CHECK(!watched.at(watched.member).replica.metrics().counts.snapshots_received.empty());
+  }
+}
+
+TEST_CASE("an anonymous watch ends at its first event after authentication is enabled") {
+  Secured cluster;
+  etcdserverpb::WatchRequest request;
+  request.mutable_create_request()->set_key("a");
+  const std::uint64_t leader = cluster.leader();
+  cluster.post(leader, StreamOpened{.id = Watched::stream, .method = kv::Method::watch});
+  cluster.post(leader, StreamRequest{Watched::stream, encoded(request)});
+  cluster.enable();
+  REQUIRE(!cluster.call(leader, kv::Method::put, put("a", "v")));
+  CHECK(cluster.at(leader).received<etcdserverpb::WatchResponse>(Watched::stream).size() == 1);
+  CHECK(cluster.at(leader).stream_ends == std::vector<StreamEnd>{{Watched::stream, ErrorCode::stopped}});
+}
 
 TEST_CASE("users cannot be added until all members know their commands") {
   Secured cluster;

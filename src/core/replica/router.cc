@@ -5,6 +5,7 @@
 #include "core/base/limit_line.h"
 #include "core/base/overloaded.h"
 #include "core/base/refusal_lines.h"
+#include "core/kv/authorization.h"
 #include "core/kv/command.h"
 #include "core/kv/cost.h"
 #include "core/replica/parts.h"
@@ -272,12 +273,13 @@ void Router::request_watch(Instant now, const StreamRequest& message, Effects& e
   if (!request.has_value()) return calls_.end_stream(message.id, ErrorCode::undecodable, effects);
   std::optional<ErrorCode> denial;
   if (const auto* create = get_if<watch::CreateRequest>(&*request)) {
-    denial = state_.denial(now, calls_.streams.caller(message.id), kv::RangeRequest{create->range()});
+    const auth::Caller& caller = calls_.streams.caller(message.id);
+    const auth::Caller user = state_.identify(now, caller);
+    denial = kv::denial(state_.accounts(), state_.lessor(), user, kv::RangeRequest{create->range()});
+    if (!denial.has_value()) calls_.watches.access().on_permitted(message.id, user);
     if (denial == ErrorCode::permission_denied) {
-      const auth::Caller& caller = calls_.streams.caller(message.id);
-      effects.log_lines.push_back(refusal_line(denied_call_message, kv::path(kv::Method::watch),
-                                               state_.identify(now, caller).name.view(), caller.address.view(),
-                                               text(*denial)));
+      effects.log_lines.push_back(refusal_line(denied_call_message, kv::path(kv::Method::watch), user.name.view(),
+                                               caller.address.view(), text(*denial)));
     }
   }
   std::vector<watch::Response> responses;

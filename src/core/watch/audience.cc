@@ -61,6 +61,14 @@ std::optional<Revision> Audience::add_needed(std::vector<mvcc::Record>& needed) 
   return first_missing;
 }
 
+void Audience::check(const Group& group, Watcher& watcher, Revision end, Access& access) const {
+  if (access.permits_all(watcher)) return;
+  for (const std::uint32_t place : group.records) {
+    const Change& change = changes_[place];
+    if (change.revision <= end && change.is_for(watcher)) access.on_event(watcher, change.record.key());
+  }
+}
+
 Batch Audience::batch_for(const Group& group, const Watcher& watcher, Revision end, Batches& batches) {
   const auto filter = [](const Watcher& one) { return std::tie(one.next, one.no_put, one.no_delete, one.prev_kv); };
   if (last_group_ == &group && filter(*last_watcher_) == filter(watcher)) return last_batch_;

@@ -10,6 +10,7 @@
 #include <span>
 #include <vector>
 
+#include "core/watch/access.h"
 #include "core/watch/batches.h"
 #include "core/watch/watchers.h"
 
@@ -29,6 +30,8 @@ class Audience {
   const std::vector<Group>& groups() const { return groups_; }
   /// Adds the records whose values are sent. Returns the first revision that needs a missing value, if one does.
   std::optional<Revision> add_needed(std::vector<mvcc::Record>& needed) const;
+  /// Shows `access` the keys of the watcher's events up to `end`.
+  void check(const Group& group, Watcher& watcher, Revision end, Access& access) const;
   /// The watcher's events up to `end`.   Requires: their values are in memory; `end` is the same in each call.
   Batch batch_for(const Group& group, const Watcher& watcher, Revision end, Batches& batches);
 

@@ -28,7 +28,7 @@ Hub::Hub(const Limits& limits, ProgressOptions progress, std::uint64_t seed, mvc
       jitter_(seed, "watch progress"),
       watchers_(scheduler, limits.watch_pinned_bytes_max > 0),
       outboxes_(holds),
-      surveys_(limits_, watchers_, outboxes_, is_before_0_8_) {}
+      surveys_(limits_, watchers_, outboxes_, access_, is_before_0_8_) {}
 
 void Hub::close(RequestId id) {
   Stream* const stream = watchers_.stream(id);
@@ -36,6 +36,7 @@ void Hub::close(RequestId id) {
   progress_.erase({stream->progress_at, id});
   eager_.close(*stream);
   outboxes_.close(id);
+  access_.close(id);
   watchers_.close(*stream);
   free_orphans();
 }
@@ -260,6 +261,7 @@ void Hub::offer(const mvcc::Store& store, mvcc::Record record) {
     if (watcher.state != WatcherState::live || !watcher.wants(record, revision)) return;
     // Only previous values can be missing, so watchers without prev_kv do not wait.
     if (watcher.prev_kv && awaits_values_) return;
+    access_.on_event(watcher, record.key());
     std::optional<Batches::Offer>& event = watcher.prev_kv ? with_previous : plain;
     if (!event.has_value()) {
       event = batches_.offer(
@@ -298,6 +300,8 @@ void Hub::flush(const mvcc::Store& store, const kv::Header& header, Instant now,
   if (!is_behind()) send_progress(store, header, now, out);
   ASSERT(touched_.empty());
   batches_.clear();
+  if (access_.denied().empty()) return;
+  std::erase_if(out, [this](const Response& response) { return access_.denied().contains(response.stream); });
 }
 
 bool Hub::has_more() const {
@@ -427,6 +431,7 @@ void Hub::catch_up(mvcc::Holder pass, const mvcc::Store& store, const kv::Header
         watchers_.become_blocked(stream, *lagging);
         continue;
       }
+      audience.check(group, *lagging, end, access_);
       lagging->batch = audience.batch_for(group, *lagging, end, batches_);
       if (lagging->batch != Batch::empty) send_batch(stream, *lagging, header, is_before_0_8_ ? current : end, out);
     }

@@ -38,6 +38,7 @@
 #include "core/base/time.h"
 #include "core/kv/response.h"
 #include "core/mvcc/store.h"
+#include "core/watch/access.h"
 #include "core/watch/bundler.h"
 #include "core/watch/eager_progress.h"
 #include "core/watch/outboxes.h"
@@ -94,7 +95,7 @@ class Hub {
   void on_replaced(const mvcc::Store& store);
 
   /// Sends the events collected since the last flush, lets lagging watchers read some history, and answers
-  /// progress requests.
+  /// progress requests. The streams of access().denied() get nothing, and must be closed at once.
   void flush(const mvcc::Store& store, const kv::Header& header, Instant now, std::vector<Response>& out);
 
   /// Whether flush() has more to do at once.
@@ -115,6 +116,7 @@ class Hub {
 
   /// When the next progress notification is due.
   Instant wake_at() const;
+  Access& access() { return access_; }
   const Watchers& watchers() const { return watchers_; }
   std::uint64_t outboxes_bytes() const { return outboxes_.held_bytes(); }
   std::size_t slow_watcher_count() const { return watchers_.slow_count() + surveys_.lagging_count(); }
@@ -200,6 +202,7 @@ class Hub {
   Prng jitter_;
   Watchers watchers_;
   Outboxes outboxes_;
+  Access access_;
   Surveys surveys_;
   Batches batches_;
   Bundler bundler_{batches_};
@@ -218,7 +221,7 @@ class Hub {
   bool awaits_values_ = false;  ///< For live watchers.
   // Of no use between turns: batches_, bundler_, bundled_, touched_, collected_from_, slice_.
   METASTORE_FIELDS(jitter_, watchers_, outboxes_, surveys_, progress_asked_, progress_, live_revision_, events_sent_,
-                   refusals_, awaits_values_, eager_, rotation_, freed_);
+                   refusals_, awaits_values_, eager_, rotation_, freed_, access_);
 };
 
 }  // namespace metastore::watch

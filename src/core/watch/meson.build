@@ -1,6 +1,6 @@
 watch_lib = static_library('watch',
-  'audience.cc', 'batches.cc', 'bundler.cc', 'eager_progress.cc', 'hub.cc', 'large_events.cc', 'outboxes.cc',
-  'range_index.cc', 'request.cc', 'surveys.cc', 'watcher.cc', 'watchers.cc',
+  'access.cc', 'audience.cc', 'batches.cc', 'bundler.cc', 'eager_progress.cc', 'hub.cc', 'large_events.cc',
+  'outboxes.cc', 'range_index.cc', 'request.cc', 'surveys.cc', 'watcher.cc', 'watchers.cc',
   include_directories: root_inc, dependencies: [kv_dep, mvcc_dep, absl_dep])
 watch_dep = declare_dependency(link_with: watch_lib, dependencies: [kv_dep, mvcc_dep])
 watch_test_sources = files(

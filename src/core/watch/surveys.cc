@@ -64,6 +64,7 @@ bool Surveys::advance(Survey& survey, const mvcc::Store& store, WatcherState sta
     watchers_.index().visit(record.key(), [&](Watcher& watcher) {
       ++cost;
       if (watcher.state != state || !watcher.wants(record, revision)) return;
+      access_.on_event(watcher, record.key());
       std::uint64_t& text = text_bytes[watcher.prev_kv];
       if (text == 0) text = event_text_size(record, watcher.prev_kv ? previous : mvcc::Record());
       events_of(survey, watcher).add(survey.next.sub, bytes[watcher.prev_kv], text);

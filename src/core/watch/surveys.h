@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/watch/access.h"
 #include "core/watch/outboxes.h"
 #include "core/watch/watchers.h"
 
@@ -17,8 +18,8 @@ std::uint64_t fragment_bytes_max(const Watcher& watcher, const Limits& limits);
 /// At most two are under way: one of the newest revision for live watchers, and one for lagging watchers.
 class Surveys {
  public:
-  Surveys(const Limits& limits, Watchers& watchers, Outboxes& outboxes, bool is_before_0_8)
-      : limits_(limits), watchers_(watchers), outboxes_(outboxes), is_before_0_8_(is_before_0_8) {}
+  Surveys(const Limits& limits, Watchers& watchers, Outboxes& outboxes, Access& access, bool is_before_0_8)
+      : limits_(limits), watchers_(watchers), outboxes_(outboxes), access_(access), is_before_0_8_(is_before_0_8) {}
 
   void begin_live(const mvcc::Store& store) { live_survey_ = survey_of(store, store.current_revision()); }
   void begin_lagging(const mvcc::Store& store, Revision revision);
@@ -49,6 +50,7 @@ class Surveys {
   const Limits& limits_;
   Watchers& watchers_;
   Outboxes& outboxes_;
+  Access& access_;
   const bool is_before_0_8_;
   std::optional<Survey> live_survey_;
   std::optional<Survey> lagging_survey_;

@@ -48,6 +48,7 @@ struct Watcher {
   /// All earlier events were sent or not wanted. While the watcher is live and has a batch, `next` is the batch's first
   /// revision.
   Revision next;
+  std::uint64_t permitted_at = 0;  ///< An auth revision at which its user may read the whole range.
   Batch batch = Batch::empty;
   WatcherState state = WatcherState::live;
   bool is_compacted = false;  ///< It can no longer get all its events; its cancellation is due.
@@ -62,7 +63,7 @@ struct Watcher {
   }
   /// The approximate memory use. The index also stores the range, and stores the end up to twice.
   std::uint64_t held_bytes() const { return 256 + 2 * key.size() + 3 * range_end.size(); }
-  // The batch is empty between turns. Rebuilt: places.
+  // The batch is empty between turns. Rebuilt: places, permitted_at.
   METASTORE_FIELDS(stream, id, sequence, key, range_end, no_put, no_delete, prev_kv, fragment, progress_notify, state,
                    blocked_as, next, surveyed_as, is_compacted, sent_in_interval, pinned);
 };

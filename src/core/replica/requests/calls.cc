@@ -49,6 +49,19 @@ void Calls::end_stream(RequestId id, std::optional<ErrorCode> error, Effects& ef
   effects.stream_ends.push_back({id, error});
 }
 
+void Calls::end_denied_watches(Effects& effects) {
+  while (!watches.access().denied().empty()) {
+    const RequestId id = *watches.access().denied().begin();
+    effects.log_lines.push_back(
+        {.level = LogLevel::warn,
+         .message = "ended a watch, because its user has lost a permission or has a new password",
+         .fields = {{"user", std::string(watches.access().user_of(id))},
+                    {"remote", std::string(streams.caller(id).address.view())}},
+         .is_frequent = true});
+    end_stream(id, ErrorCode::stopped, effects);
+  }
+}
+
 void Calls::close(RequestId id) {
   watches.close(id);
   large_answers.close(id);

@@ -41,6 +41,8 @@ struct Calls {
   /// The same for calls that do not all wait in `waiting`.
   bool refuse_if_crowded(Waiting::For what, std::uint64_t pending, RequestId id, Effects& effects);
   void end_stream(RequestId id, std::optional<ErrorCode> error, Effects& effects);
+  /// Ends the streams of watch::Access::denied() as a restart would. Their clients then log in again, and are checked.
+  void end_denied_watches(Effects& effects);
   /// Drops all state of the call.
   void close(RequestId id);
   /// Ends the work for a unary call: at once if its answer is being made, otherwise in a later expire_canceled().

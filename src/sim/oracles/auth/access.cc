@@ -47,13 +47,21 @@ void AccessOracle::on_input(std::uint64_t machine, const Input& input, const Rep
         begin(view, view.calls[request.id] = {request.method, request.caller}, input.now, request.message.view(),
               replica);
       },
-      [&](const StreamOpened& stream) { view.calls[stream.id] = {stream.method, stream.caller}; },
+      [&](const StreamOpened& stream) {
+        view.calls[stream.id] = {stream.method, stream.caller};
+        if (stream.method == kv::Method::watch) view.watch_streams.insert(stream.id);
+      },
       [&](const StreamRequest& request) {
         const auto call = view.calls.find(request.id);
         if (call != view.calls.end() && !call->second.wish)
           begin(view, call->second, input.now, request.message.view(), replica);
       },
-      [&](const StreamClosed& closed) { end(view, closed.id, input.now, ErrorCode::stopped); },
+      [&](const StreamClosed& closed) {
+        end(view, closed.id, input.now, ErrorCode::stopped);
+        view.watch_streams.erase(closed.id);
+        view.watches.on_closed(closed.id);
+      },
+      [&](const Stopping&) { view.is_stopping = true; },
       [&](const ImageInstalled&) {
         view.skipped[view.applied] = applied_;
         if (model_at(view.applied).revision() != model_at(applied_).revision()) view.lost_up_to = applied_;
@@ -110,7 +118,8 @@ void AccessOracle::follow(const raft::Entry& entry) {
   if (is_auth && !expected) {
     AccessModel next = model_at(entry.index);
     expected = next.execute(request->method, request->message);
-    if (!expected) models_.emplace(entry.index, std::move(next));
+    if (!expected)
+      models_.emplace(entry.index, AccessStep{std::move(next), applier_.store().current_revision().value()});
   }
   const Result<Bytes> reply = applier_.apply(entry.data.view(), {}, Instant()).reply;
   applier_.compact_some(100);
@@ -141,7 +150,8 @@ void AccessOracle::on_effects(std::uint64_t machine, Instant now, const Effects&
   for (auto change = models_.upper_bound(view.applied); change != models_.upper_bound(applied); ++change) {
     view.tokens[change->first.value()] = {now, now};
   }
-  if (std::exchange(view.applied, applied) != applied) {
+  const LogIndex applied_before = std::exchange(view.applied, applied);
+  if (applied_before != applied) {
     for (auto& [id, call] : view.calls) {
       if (call.wish && !call.wish->is_ordered) consider(call, model, replica.lessor());
     }
@@ -151,9 +161,41 @@ void AccessOracle::on_effects(std::uint64_t machine, Instant now, const Effects&
     end(view, reply.id, now, error == nullptr ? Ruling() : *error);
   }
   for (const Chunk& chunk : effects.chunks) {
-    if (view.calls.contains(chunk.id)) end(view, chunk.id, now, answer_of_watch(chunk));
+    if (view.calls.contains(chunk.id)) {
+      const Ruling answer = answer_of_watch(chunk);
+      if (!answer) follow_watch(view, chunk.id, now, applied_before);
+      end(view, chunk.id, now, answer);
+    }
+    complain(view.watches.on_chunk(chunk, models_, applied));
   }
-  for (const StreamEnd& ended : effects.stream_ends) end(view, ended.id, now, ended.error.value_or(ErrorCode::stopped));
+  for (const StreamEnd& ended : effects.stream_ends) {
+    end(view, ended.id, now, ended.error.value_or(ErrorCode::stopped));
+    if (view.watch_streams.erase(ended.id) > 0) check_watch_end(view, ended, replica);
+  }
+}
+
+void AccessOracle::follow_watch(View& view, RequestId id, Instant now, LogIndex applied) {
+  const Call& call = view.calls.at(id);
+  if (call.method != kv::Method::watch || !call.wish) return;
+  Principal user = principal_of(call.caller);
+  if (call.caller.kind == CallerKind::token) {
+    const AccessModel& at_login = model_at(LogIndex(call.caller.proven_at));
+    user = {at_login.user_of(call.caller.name.view()).value_or(""), at_login.revision()};
+  }
+  // Without authentication, a member takes a bad token for an anonymous caller.
+  const auto is_open = [](const auto& step) { return !step.second.model.is_enabled(); };
+  const bool may_be_anonymous = may_be_bad(view, call.caller, now) &&
+                                std::any_of(std::prev(models_.upper_bound(applied)), models_.end(), is_open);
+  view.watches.on_created(id, std::move(user), call.wish->reads.front(), applied, may_be_anonymous);
+}
+
+void AccessOracle::check_watch_end(View& view, const StreamEnd& ended, const Replica& replica) {
+  const bool serves = !view.is_stopping && replica.has_store() && !replica.status().is_removed;
+  if (ended.error == ErrorCode::stopped && serves) {
+    ++watches_ended_;
+    complain(view.watches.on_ended(ended.id, models_, view.applied));
+  }
+  view.watches.on_closed(ended.id);
 }
 
 bool AccessOracle::may_be_outdated(const Principal& principal) const {
@@ -161,7 +203,7 @@ bool AccessOracle::may_be_outdated(const Principal& principal) const {
   const auto is_from_before = [&](const auto& machine) {
     return principal.auth_revision < model_at(machine.second.lost_up_to).revision();
   };
-  const auto has_newer_password = [&](const auto& model) { return model.second.has_newer_password(principal); };
+  const auto has_newer_password = [&](const auto& model) { return model.second.model.has_newer_password(principal); };
   return std::ranges::any_of(machines_, is_from_before) || std::ranges::any_of(models_, has_newer_password);
 }
 
@@ -210,6 +252,7 @@ void AccessOracle::count(Counts& counts) const {
   };
   add(Ruling());
   for (const ErrorCode denial : denials) add(denial);
+  counts.add("judged: O7 watches ended with their permission", watches_ended_);
   counts.add("judged: O7 entries denied", denied_entries_.size());
 }
 

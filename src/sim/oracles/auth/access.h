@@ -15,6 +15,7 @@
 
 #include "core/kv/applier.h"
 #include "core/replica/replica.h"
+#include "sim/oracles/auth/watch_access.h"
 #include "sim/oracles/models/access_model.h"
 #include "sim/world/counts.h"
 
@@ -57,26 +58,33 @@ class AccessOracle {
     LogIndex applied = {};
     std::map<RequestId, Call> calls = {};
     std::map<std::uint64_t, TokenUse> tokens = {};  ///< By the index of their entries.
+    WatchAccess watches = {};
+    std::set<RequestId> watch_streams = {};
+    bool is_stopping = false;
   };
 
-  const AccessModel& model_at(LogIndex index) const { return std::prev(models_.upper_bound(index))->second; }
+  const AccessModel& model_at(LogIndex index) const { return std::prev(models_.upper_bound(index))->second.model; }
   void follow(const raft::Entry& entry);
   void begin(View& view, Call& call, Instant now, BytesView message, const Replica& replica);
   static void consider(Call& call, const AccessModel& model, const lease::Lessor& leases);
   /// `answer`: none if the call succeeded.
   void end(View& view, RequestId id, Instant now, Ruling answer);
+  /// The member has permitted a watch, at the earliest when it had applied `applied`.
+  void follow_watch(View& view, RequestId id, Instant now, LogIndex applied);
+  void check_watch_end(View& view, const StreamEnd& ended, const Replica& replica);
   /// Whether the password has changed since the login, or a member may not know that it has not.
   bool may_be_outdated(const Principal& principal) const;
   bool may_be_bad(const View& view, const auth::Caller& caller, Instant now) const;
   void complain(std::string what);
 
   const Duration token_ttl_;
-  LogIndex applied_;                                             ///< By any member.
-  std::map<LogIndex, AccessModel> models_ = {{LogIndex(), {}}};  ///< After each entry that has changed it.
+  LogIndex applied_;  ///< By any member.
+  AccessSteps models_ = {{LogIndex(), {}}};
   kv::Applier applier_;  ///< Shows the outcome of each single entry, and the keys of leases after it.
   std::set<LogIndex> denied_entries_;
   std::map<std::uint64_t, View> machines_;
   std::map<Ruling, std::uint64_t> answers_;
+  std::uint64_t watches_ended_ = 0;
   std::string complaint_;
 };
 

@@ -113,6 +113,8 @@ bool RefusalOracle::has_cause(const Call& call, ErrorCode error) const {
     case ErrorCode::stopped:
       // The oracle liveness/keeps-working-streams checks these.
       if (call.method == kv::Method::lease_keep_alive && replica_.health().sends_clients_away()) return true;
+      // The oracle auth/exact-permissions checks these.
+      if (call.method == kv::Method::watch && replica_.accounts().is_used()) return true;
       return (is_stopping_ && is_endless(call.method)) || has_run_ || lacks_store_ || replica_.status().is_removed;
     case ErrorCode::no_leader:
       return kv::kind(call.method) == kv::Kind::stream || replica_.status().is_removed;
