@@ -18,15 +18,23 @@ std::size_t place_of(std::string_view name, std::string_view names) {
   return place;
 }
 
-/// Fields that had other names in 7a16fd9.
+/// Fields that had other names in released builds.
 std::string_view newer_name(std::string_view name) {
-  return name == "ranges" ? "large_answers" : name == "waiting_" ? "queue_" : name;
+  return name == "ranges" ? "large_answers" : name == "waiting_" ? "queue_" : name == "initial_" ? "vote_" : name;
 }
 
+/// A part of the replica up to 0.9. StateVote asks for these hashes again.
+struct RetiredOutvoteCheck {
+  std::map<MemberId, std::uint64_t> differing_;
+  Instant marks_at_;
+  Instant asks_at_;
+  METASTORE_FIELDS(differing_, marks_at_, asks_at_);
+};
+
 constexpr std::string_view retired_numbers[] = {
-    "txn_keys_read_",  "keeps_erases_",    "credit",     "is_paused_",  "is_ready",
-    "undrained_bytes", "undrained_bytes_", "keys_left_", "bytes_left_", "watches_have_more_",
-    "recovered_",      "is_expelled_",     "has_store_"};
+    "txn_keys_read_",  "keeps_erases_",    "credit",     "is_paused_",   "is_ready",
+    "undrained_bytes", "undrained_bytes_", "keys_left_", "bytes_left_",  "watches_have_more_",
+    "recovered_",      "is_expelled_",     "has_store_", "is_confirmed_"};
 
 /// An input for read_value().
 class BlockReader : public Decoder {
@@ -189,6 +197,9 @@ class BlockReader : public Decoder {
         moved->second.read(*this, moved->second.field);
       } else if (is_retired_limit(name) || std::ranges::count(retired_numbers, name) > 0) {
         u64();
+      } else if (name == "outvote_") {
+        RetiredOutvoteCheck unused;
+        read_value(*this, unused);
       } else if (name == "ready_") {
         for (std::uint64_t count = u64(); count > 0 && ok(); --count) u64();
       } else if (name == "held_back_until_" || name == "deadline" || name == "rests_until_") {

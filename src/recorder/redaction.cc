@@ -117,6 +117,10 @@ void Redaction::apply(BackupRead& slice) const {
   for (Bytes* bytes : {&slice.pages, &slice.digest}) *bytes = Bytes::copy_of(std::string(bytes->size(), '\0'));
 }
 
+void Redaction::apply(StateVote::Point& point) const {
+  for (auto& [member, hash] : point.hashes) hash = is_decided_ ? 0 : hash;
+}
+
 void Redaction::apply(StateHashes::Point& point) {
   for (auto& [member, hash] : point.hashes) in_hash(hash);
 }

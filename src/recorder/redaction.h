@@ -36,6 +36,7 @@ class Redaction {
   void apply(BackupRead& slice) const;
   void apply(StateHash& state) { in_hash(state.hash); }
   void apply(StateHashes::Point& point);
+  void apply(StateVote::Point& point) const;
   void apply(mvcc::Digest& digest) const { digest.hash = is_decided_ ? 0 : digest.hash; }
   void apply(mvcc::HashOfKeys& keys) const { keys.hash = is_decided_ ? 0 : keys.hash; }
   /// For the value of a row of Table::records.

@@ -102,6 +102,7 @@ test('recovery', python_test, args: files('recovery/recovery_test.py'), kwargs: 
 test('rejoin', python_test, args: files('recovery/rejoin_test.py'), kwargs: slow, priority: 1, depends: metastore)
 test('startup', python_test, args: files('recovery/startup_test.py'), kwargs: slow, priority: 1, depends: metastore)
 test('archive', python_test, args: files('recovery/archive_test.py'), kwargs: slow, depends: metastore)
+test('different data', python_test, args: files('different_data_test.py'), kwargs: quick, depends: metastore)
 test('failover', python_test, args: files('failover_test.py'), kwargs: quick, depends: metastore)
 test('field', python_test, args: files('field_test.py'), kwargs: quick, depends: metastore)
 test('peer changes', python_test, args: files('peer_changes_test.py'), kwargs: quick, depends: metastore)

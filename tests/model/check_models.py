@@ -165,6 +165,8 @@ CASES = [
         "CHECKS_THE_REVISION": "the set-up follows no client",
         "SERVES_AFTER_SET_UP": "no member with the flag serves",
     }),
+    Case("comparison", "restarts", {}, {"MEMBERS": 6},
+         dict.fromkeys(["NEEDS_A_MAJORITY", "ONLY_SERVING_RESPOND", "FORGETS_OLD_POINTS"], "do not both serve")),
 ]
 
 

@@ -40,6 +40,7 @@ CASES = [
                           'metastore_replacement,stage="catching_up"': "0x7 1x12 0x9"}, [15], [14, 25]),
     ("ReplacementStuck", {'metastore_replacement,stage="waiting"': "1x7 stale 1x9"}, [15], [14]),
     ("ScrubFailed", {"metastore_scrub_failed": "0 1 0"}, [1], [0, 2]),
+    ("DataDiffers", {"metastore_data_differs": "0 1 0"}, [1], [0, 2]),
     ("LoopNearCeiling", {"metastore_loop_busy_seconds_total": "0+45x19 900+57x19 2040+6x9"}, [35], [19, 28, 45]),
     ("CertificateExpiring", {"metastore_certificate_expiry_timestamp_seconds": f"{14 * 86_400 + 300}x9 9000000"},
      [6], [4, 10]),

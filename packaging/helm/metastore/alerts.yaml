@@ -60,6 +60,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has a damaged or unreadable file, and may not start again."
           runbook_url: docs/operating/incidents.md#the-scrub-has-failed
+      - alert: MetaStoreDataDiffers
+        expr: metastore_data_differs{job!=""} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} serves no keys, because its data differs from that of its peers."
+          runbook_url: docs/operating/incidents.md#members-have-different-data
       - alert: MetaStoreLoopNearCeiling
         expr: rate(metastore_loop_busy_seconds_total{job!=""}[5m]) > 0.8
         for: 10m

@@ -125,7 +125,10 @@ enum class Outcome : std::uint8_t {
   X(downgrade_needs_revert, invalid_argument,                                                                       \
     "etcdserver: invalid downgrade target version; the way back to etcd is 'metastore revert'", refused)            \
   X(prefix_full, resource_exhausted, "metastore: prefix quota exceeded", refused)                                   \
-  X(unreadable_database, data_loss, "metastore: this member cannot read its database", refused)
+  X(unreadable_database, data_loss, "metastore: this member cannot read its database", refused)                     \
+  X(differs, unavailable, "metastore: this member's data differs from its peers', so it serves no keys", refused)   \
+  /* The same for a write. Only after this text does clientv3 send one to its next endpoint (its retry.go). */      \
+  X(not_executed, unavailable, "there is no connection available", refused)
 
 enum class ErrorCode : std::uint8_t {
 #define METASTORE_ERROR_NAME(name, code, text, outcome) name,

@@ -138,10 +138,8 @@ void Host::execute(Effects effects) {
     storage_failed(port::damage_error("member/db is damaged: it lacks a record of revision " +
                                       std::to_string(effects.lost_record->main.value())));
   }
-  if (effects.stop_as_corrupt != Corruption::none) {
-    using enum port::StorageError::Kind;
-    storage_failed({"found data inconsistency with peers", port::replace_member,
-                    effects.stop_as_corrupt == Corruption::outvoted ? damage : other});
+  if (effects.stop_as_corrupt) {
+    storage_failed({"found data inconsistency with peers", port::replace_member, port::StorageError::Kind::damage});
   }
 }
 

@@ -98,6 +98,7 @@ void refuse(State& state, MemberId from, const VoteRequest& request, std::string
 /// A member that an uncommitted change removes may still campaign: until the change is committed, the cluster may need
 /// its longer log, though not its vote (thesis 4.2.2).
 bool may_campaign(const State& state) {
+  if (state.abstains) return false;
   return is_voter(state.conf(), state.config.id) || is_voter(state.membership.at(state.commit), state.config.id);
 }
 

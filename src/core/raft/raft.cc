@@ -268,6 +268,17 @@ void Raft::step_down(Instant now, MemberId successor, Resignation cause, Output&
   state_->election_deadline = state_->election_deadline + state_->config.election_timeout * 2;
 }
 
+void Raft::abstain(Instant now, bool abstains, Output& out) {
+  state_->now = now;
+  state_->abstains = abstains;
+  if (!abstains || state_->role == Role::follower) return;
+  if (state_->role == Role::leader) {
+    out.resignations.push_back(Resignation::damaged);
+    hand_over_to_best(*state_, out);
+  }
+  become_follower(*state_, state_->term, MemberId(), out);
+}
+
 bool Raft::transfer_leadership(Instant now, MemberId to, Resignation cause, Output& out) {
   state_->now = now;
   if (state_->role != Role::leader || to == state_->config.id || !is_voter(state_->conf(), to)) return false;

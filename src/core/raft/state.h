@@ -111,6 +111,7 @@ struct State {
   std::map<MemberId, Rating> ratings;
   ForwardedReads forwarded_reads;
   bool is_installing = false;  ///< The log begins at the mark of a snapshot that is not yet in the store.
+  bool abstains = false;       ///< See Raft::abstain().
 
   /// Requires: role == Role::leader.
   Leadership& leading() { return *leadership; }
@@ -125,7 +126,7 @@ struct State {
   METASTORE_FIELDS(deadlines, now, role, term, vote, commit, leader, agreed, leader_commit, log, membership, outbox,
                    vote_write, written_hard_state, marked, marked_bytes, election_deadline, leader_heard, quiet_until,
                    round_answered, votes, leadership, forwarded_reads, is_installing, voted_at, vote_took, is_outranked,
-                   pre_votes, owes_release, kept_bytes_max, ratings);
+                   pre_votes, owes_release, kept_bytes_max, ratings, abstains);
 };
 
 /// Sends `message` once `write` is durable here.

@@ -47,7 +47,7 @@ struct Parts {
         logins(state, calls, proposals),
         leases(state, calls, leader_calls),
         space(state, calls, proposals, changes),
-        comparison(state, calls, proposals, now),
+        comparison(state, calls, proposals, changes, leader, now),
         key_hashes(state, calls),
         backups(state, calls, checkpoints),
         compactions(state, calls, snapshots, backups, now),

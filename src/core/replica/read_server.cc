@@ -35,6 +35,8 @@ void ReadServer::run(Instant now, Effects& effects) {
       decide_write(now, read, effects);
     } else if (!state_.has_store && read.caller.kind != auth::Caller::Kind::member) {
       calls_.answer(read.key, ErrorCode::stopped, effects);
+    } else if (const auto refusal = state_.refusal_for_difference(read.request, read.caller)) {
+      calls_.answer(read.key, *refusal, effects);
     } else if (const auto denial = state_.denial(now, read.caller, read.request.body())) {
       calls_.answer(read.key, *denial, effects);
     } else if (!read.leaders_answer.empty()) {
@@ -162,7 +164,8 @@ ReplicaStatus ReadServer::status() const {
           .is_published = state_.is_published(),
           .is_idle = calls_.waiting.empty() && calls_.large_answers.size() == 0 && parts_.backups.is_idle(),
           .is_handing_over = state_.raft.transferee() != MemberId(),
-          .is_removed = parts_.peers.has_left()};
+          .is_removed = parts_.peers.has_left(),
+          .differs = state_.differs()};
 }
 
 }  // namespace metastore

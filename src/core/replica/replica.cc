@@ -108,6 +108,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.leases.stop_if_deposed();
   parts_.proposals.forget_committed();
   apply_committed(now, effects);
+  if (parts_.comparison.vote().run(now, effects)) stop_serving_keys(effects);
   state_.expire_tokens(now);
   parts_.compactions.run(now, effects);
   charge_memory();
@@ -135,7 +136,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
     ASSERT(state_.raft.read_index(now, calls_.reads.begin_round(), state_.raft_output).ok());
   }
   parts_.leader_calls.send(now, effects);
-  parts_.snapshots.run(now, effects);
+  parts_.snapshots.run(now, parts_.comparison.vote().may_send_snapshots(now), effects);
   state_.raft.flush(now, state_.raft_output);
   parts_.publication.advance_round(now);
   take_raft_output(effects);
@@ -168,7 +169,8 @@ void Replica::end_turn(Instant now, Effects& effects) {
   grant(effects);
   calls_.after_grants(now, store().values().lent_bytes() > 0, effects);
   parts_.leader_calls.reply_to_peers(effects);
-  if (parts_.comparison.may_serve() && !parts_.initial_root.is_pending()) parts_.publication.serve_if_ready(effects);
+  if (!parts_.comparison.vote().is_pending() && !parts_.initial_root.is_pending())
+    parts_.publication.serve_if_ready(effects);
   parts_.health.run(now, effects);
   parts_.prefetcher.run();
   parts_.values.run(effects);
@@ -341,7 +343,7 @@ bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effe
     parts_.comparison.on_baseline(now, applied.cluster_version->baseline, effects);
     parts_.publication.on_cluster_version(std::move(applied.cluster_version->version), effects);
   }
-  if (applied.is_state_hash_point) parts_.comparison.hash_state(entry.index);
+  if (applied.is_state_hash_point) parts_.comparison.hash_state(now, entry.index);
   if (applied.auth_line.has_value()) effects.log_lines.push_back(*applied.auth_line);
   if (!key.has_value() && is_conflict(applied, config())) calls_.watches.on_conflict_elsewhere();
   parts_.space.on_alarms(applied, effects);
@@ -374,6 +376,13 @@ void Replica::end_readers(Effects& effects) {
   parts_.key_hashes.end_all(ErrorCode::leader_changed, effects);
   state_.holds.release_all();
   calls_.reads.resume_all();
+}
+
+void Replica::stop_serving_keys(Effects& effects) {
+  calls_.large_answers.end_all(ErrorCode::stopped, effects);
+  router_.end_endless_streams(effects);
+  parts_.leases.stop_if_deposed();
+  parts_.proposals.forget_committed();
 }
 
 void Replica::make_room_for_snapshot(Effects& effects) {
@@ -413,6 +422,7 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
   state_.applied_index = image.applied.index;
   if (keeps_applied_) note_applied(image.applied.term, nullptr);
   parts_.quotas.on_replaced();
+  parts_.comparison.vote().on_replaced();
   parts_.peers.on_replaced();
   parts_.checkpoints.on_replaced();
   parts_.space.on_file(0);

@@ -51,6 +51,7 @@ class Replica {
   const Memory& memory() const { return state_.memory; }
   const mvcc::QuotaUsage& quota_usage() const { return parts_.quotas.usage(); }
   bool is_memory_full(std::uint64_t more_bytes = 0) const { return state_.is_memory_full(more_bytes); }
+  bool differs() const { return state_.differs(); }
   bool has_store() const { return state_.has_store; }
   /// Whether an exit now would leave the cluster without a leader, although a transfer may prevent that.
   bool is_resigning() const { return parts_.transfers.is_resigning() || raft().transferee() != MemberId(); }
@@ -105,6 +106,8 @@ class Replica {
   void answer_proposal(Waiting::Key key, kv::Applied& applied, Effects& effects);
   void on_snapshot_installed(const ImageInstalled& event, Effects& effects);
   void end_readers(Effects& effects);
+  /// The state differs from that of the peers. The member may have stepped down for that in this turn.
+  void stop_serving_keys(Effects& effects);
   void make_room_for_snapshot(Effects& effects);
   void charge_memory();
   void grant(Effects& effects);

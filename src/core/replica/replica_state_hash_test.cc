@@ -28,6 +28,7 @@ struct Writer {
   std::uint64_t last = 0;
 
   bool put_next() {
+    REQUIRE(cluster.run_until([&] { return cluster.leader() != 0; }));
     const std::uint64_t n = cluster.leader();
     ++last;
     cluster.ask(n, last, kv::Method::put, put("k" + std::to_string(last), "v"));
@@ -183,30 +184,119 @@ TEST_CASE("a check after a compaction finds a corrupt member") {
   CHECK(corrupt(cluster, 1) == std::set<std::uint64_t>{damaged});
 }
 
-TEST_CASE("the check at the start stops a corrupt member before it serves, and raises no alarm") {
+Config checking_at_start() {
   Config config = often(0);
   config.corruption_checks.at_start = true;
+  return config;
+}
+
+/// The members that accept clients and serve keys.
+std::set<std::uint64_t> serving(Cluster& cluster) {
+  std::set<std::uint64_t> members;
+  for (const std::uint64_t n : cluster.up()) {
+    if (cluster.at(n).serves && !cluster.at(n).replica.differs()) members.insert(n);
+  }
+  return members;
+}
+
+std::optional<ErrorCode> error_of(Cluster& cluster, std::uint64_t n, kv::Method method, Bytes request) {
+  const std::uint64_t id = 1'000 + cluster.at(n).replies.size();
+  cluster.ask(n, id, method, std::move(request));
+  REQUIRE(cluster.run_until([&] { return cluster.at(n).has_answered(id); }));
+  return cluster.at(n).error(id);
+}
+
+/// Stops all members after some puts. Member 3 loses one of them.
+void damage_stopped_cluster(Cluster& cluster) {
+  cluster.begin();
+  Writer{cluster}.put_some(10);
+  cluster.run(Duration::milliseconds(200));
+  for (const std::uint64_t n : cluster.up()) cluster.crash(n);
+  drop_put(cluster, 3, "k7");
+}
+
+TEST_CASE("a member that is outvoted at its start serves status but no keys, never leads, and raises no alarm") {
+  Config config = checking_at_start();
+  config.limits.state_hash_entries = entries_between;
   Cluster cluster(3, config);
   const std::uint64_t damaged = damage_a_follower(cluster);
-  for (const std::uint64_t n : cluster.up()) {
-    CHECK(cluster.at(n).is_corrupt == (n == damaged));
-    CHECK(cluster.at(n).serves == (n != damaged));
-    CHECK(corrupt(cluster, n).empty());
+  Writer{cluster, 100}.put_some(3 * entries_between);
+  CHECK(serving(cluster).size() == 2);
+  CHECK(corrupt(cluster, cluster.leader()).empty());
+  CHECK(error_of(cluster, damaged, kv::Method::range, testing::range("k1", true)) == ErrorCode::differs);
+  CHECK(error_of(cluster, damaged, kv::Method::put, put("k1", "v")) == ErrorCode::not_executed);
+  CHECK(!error_of(cluster, damaged, kv::Method::status, {}));
+  CHECK(!cluster.at(damaged).is_corrupt);
+  etcdserverpb::MoveLeaderRequest request;
+  request.set_targetid(damaged);
+  CHECK(error_of(cluster, cluster.leader(), kv::Method::move_leader, encoded(request)) == ErrorCode::transfer_timeout);
+  cluster.crash(cluster.leader());
+  CHECK(!cluster.run_until([&] { return cluster.at(damaged).replica.status().is_leader; }));
+  CHECK(!error_of(cluster, cluster.leader(), kv::Method::put, put("k1", "v")));
+}
+
+TEST_CASE("members that differ at their start serve nothing until a majority decides, whichever leads") {
+  for (const std::uint64_t first : {1, 3}) {
+    Cluster cluster(3, checking_at_start());
+    damage_stopped_cluster(cluster);
+    cluster.config(first).advances_first_election = true;
+    for (const std::uint64_t n : {1, 3}) cluster.restart(n);
+    cluster.run(Duration::seconds(30));
+    CHECK(cluster.leader() == first);
+    CHECK(serving(cluster).empty());
+    CHECK((cluster.at(1).serves && !cluster.at(1).is_corrupt && !cluster.at(3).is_corrupt));
+    cluster.restart(2);
+    cluster.run(Duration::seconds(3));
+    CHECK(serving(cluster) == std::set<std::uint64_t>{1, 2});
+    CHECK(!error_of(cluster, 1, kv::Method::put, put("k1", "v")));
+    CHECK(cluster.leader() != 3);
   }
 }
 
-TEST_CASE("a member whose peers tell no hash serves after a timeout") {
-  Config config = often(0);
-  config.corruption_checks.at_start = true;
-  Cluster cluster(3, config);
-  cluster.loses = [](const Envelope& envelope) { return holds_alternative<StateHash>(envelope.message); };
-  cluster.run(Duration::seconds(5));
-  CHECK(!cluster.at(1).serves);
-  cluster.run(Duration::seconds(5));
-  CHECK(cluster.at(1).serves);
+TEST_CASE("one of two members that differ serves once the other is removed") {
+  Config config = checking_at_start();
+  config.data_id = DataId(1);
+  Cluster cluster(2, config);
+  cluster.begin();
+  Writer{cluster}.put_some(10);
+  for (const std::uint64_t n : {1, 2}) cluster.crash(n);
+  drop_put(cluster, 2, "k7");
+  for (const std::uint64_t n : {1, 2}) cluster.restart(n);
+  cluster.post(1, PeerConnected{MemberId(2)});
+  cluster.run(Duration::seconds(10));
+  CHECK(serving(cluster).empty());
+  etcdserverpb::MemberRemoveRequest request;
+  request.set_id(2);
+  CHECK(!error_of(cluster, 1, kv::Method::member_remove, encoded(request)));
+  cluster.run(Duration::seconds(3));
+  CHECK(!error_of(cluster, 1, kv::Method::range, testing::range("k7")));
 }
 
-TEST_CASE("a corrupt leader raises the alarm for itself") {
+TEST_CASE("a start beside healthy peers waits for no timer, and a member without a verdict never serves") {
+  Cluster cluster(5, checking_at_start());
+  cluster.run(Duration::seconds(3));
+  const std::uint64_t n = cluster.follower();
+  for (const bool loses_hashes : {false, true}) {
+    cluster.crash(n);
+    cluster.loses = [&](const Envelope& one) { return loses_hashes && holds_alternative<StateHash>(one.message); };
+    cluster.restart(n);
+    REQUIRE(cluster.run_until([&] { return cluster.at(n).replica.status().leader != MemberId(); }));
+    cluster.run(loses_hashes ? Duration::seconds(30) : Duration::microseconds(1));
+    CHECK(cluster.at(n).serves == !loses_hashes);
+  }
+}
+
+TEST_CASE("a member that is outvoted while it serves ends its watches") {
+  Cluster cluster(3, often());
+  const std::uint64_t damaged = damage_a_follower(cluster);
+  cluster.post(damaged, StreamOpened{RequestId(5'000), kv::Method::watch});
+  for (Writer writer{cluster, 100}; writer.put_next();) REQUIRE(writer.last < 200);
+  cluster.run(Duration::milliseconds(1));
+  CHECK(serving(cluster).size() == 2);
+  CHECK(cluster.at(damaged).stream_ends == std::vector<StreamEnd>{{RequestId(5'000), ErrorCode::stopped}});
+}
+
+TEST_CASE("a corrupt leader raises the alarm for itself, and steps down") {
   Cluster cluster(3, often());
   cluster.begin();
   Writer writer{cluster};
@@ -226,6 +316,7 @@ TEST_CASE("a corrupt leader raises the alarm for itself") {
     cluster.run(Duration::milliseconds(10));
   }
   CHECK(corrupt(cluster, damaged) == std::set<std::uint64_t>{damaged});
+  CHECK(!cluster.at(damaged).replica.status().is_leader);
 }
 
 TEST_CASE("if all members differ, all of them get the alarm") {
@@ -245,6 +336,8 @@ TEST_CASE("if all members differ, all of them get the alarm") {
   }
   cluster.run(Duration::seconds(1));
   for (const std::uint64_t n : cluster.up()) CHECK(corrupt(cluster, n) == std::set<std::uint64_t>{1, 2, 3});
+  cluster.run(Duration::seconds(1));
+  CHECK(serving(cluster).empty());
 }
 
 TEST_CASE("with --auto-rejoin, only a member that a majority outvotes stops") {
@@ -280,6 +373,7 @@ TEST_CASE("with --auto-rejoin, an alarm that a client has raised stops no member
   cluster.run(Duration::seconds(20));
   CHECK(corrupt(cluster, 2) == std::set<std::uint64_t>{2});
   CHECK(!cluster.at(2).is_corrupt);
+  CHECK(serving(cluster).size() == 3);
 }
 
 TEST_CASE("two members that differ wait for the third one's hash, up to a timeout") {

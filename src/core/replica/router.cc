@@ -109,6 +109,8 @@ void Router::dispatch(Instant now, const ClientRequest& client, Effects& effects
     return effects.replies.push_back({client.id, decoded.error()});
   }
   const kv::Request& request = decoded.value();
+  if (const auto refusal = state_.refusal_for_difference(request, client.caller))
+    return calls_.refuse(client.id, *refusal, effects);
   if (state_.is_learner() && !is_probe && request.method() != kv::Method::status &&
       (request.method() != kv::Method::range || request.consistency() != kv::Consistency::local)) {
     return effects.replies.push_back({client.id, ErrorCode::learner});
@@ -218,6 +220,9 @@ void Router::open_stream(Instant now, const StreamOpened& stream, Effects& effec
   if (is_stopping_ && stream.method != kv::Method::snapshot && !LeaderCalls::is_from_peer(stream.id)) {
     return effects.stream_ends.push_back({stream.id, ErrorCode::stopped});
   }
+  if (state_.differs() && stream.method != kv::Method::snapshot) {
+    return effects.stream_ends.push_back({stream.id, ErrorCode::differs});
+  }
   if (state_.is_learner() && stream.method != kv::Method::snapshot) {
     return effects.stream_ends.push_back({stream.id, ErrorCode::learner});
   }
@@ -307,6 +312,10 @@ void Router::watch_health(const StreamRequest& message, Effects& effects) {
 
 void Router::stop(Effects& effects) {
   is_stopping_ = true;
+  end_endless_streams(effects);
+}
+
+void Router::end_endless_streams(Effects& effects) {
   for (const RequestId id : calls_.streams.all()) {
     if (calls_.streams.find(id) != kv::Method::snapshot) calls_.end_stream(id, ErrorCode::stopped, effects);
   }

@@ -23,6 +23,7 @@ class Router {
   void end_requests(const StreamRequestsEnded& end, Effects& effects);
   /// Ends the streams that would not end by themselves, and refuses new ones.
   void stop(Effects& effects);
+  void end_endless_streams(Effects& effects);
   bool is_stopping() const { return is_stopping_; }
 
   /// Continues the held calls that have been admitted.

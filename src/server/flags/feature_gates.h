@@ -1,5 +1,5 @@
-// etcd's feature gates, as --feature-gates sets them. Notes of leases are on unless they are turned off; etcd has them
-// off.
+// etcd's feature gates, as --feature-gates sets them. Notes of leases and the check at the start are on unless they are
+// turned off; etcd has them off.
 #ifndef METASTORE_SERVER_FLAGS_FEATURE_GATES_H_
 #define METASTORE_SERVER_FLAGS_FEATURE_GATES_H_
 
@@ -14,7 +14,7 @@ namespace metastore::server {
 struct FeatureGates {
   bool compact_hash_check = false;
   bool fast_lease_keep_alive = false;
-  bool initial_corrupt_check = false;
+  bool initial_corrupt_check = true;
   bool lease_checkpoint = true;
   bool lease_checkpoint_persist = true;
   bool priority_request = false;

@@ -58,6 +58,8 @@ void write_server(MetricsPage& page, const MetricsSources& sources, const Replic
       .sample(metrics.counts.proposals_failed);
   page.gauge("metastore_sends_clients_away", "1 while this member cannot serve, and sends its clients to others.")
       .sample(sources.replica.health().sends_clients_away() ? 1 : 0);
+  page.gauge("metastore_data_differs", "1 while this member serves no keys, because its data differs from its peers'.")
+      .sample(status.differs ? 1 : 0);
   page.gauge("metastore_root_password_unused",
              "1 while --initial-root-password-file is given, and authentication is off.")
       .sample(!sources.replica.config().root_password_hash.empty() && !sources.replica.accounts().is_enabled() ? 1 : 0);

@@ -78,8 +78,7 @@ bool Disks::on_failed(const port::StorageError& error) {
   // Otherwise the directory may lack its mark.
   is_outdated_ = has_forgotten() && error == port::outdated_error() && is_working();
   // Damage that the scrub finds does not stop a member.
-  const bool is_outvoted =
-      disk_->is_corrupt && (error.kind == port::StorageError::Kind::damage || around_.plan.tuning.checks_at_start);
+  const bool is_outvoted = disk_->is_corrupt && error.kind == port::StorageError::Kind::damage;
   return is_outdated_ || is_outvoted;
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/raft/quorum.h"
+#include "sim/transport/wire.h"
 #include "storage/recovery.h"
 
 namespace metastore::sim {
@@ -239,9 +240,10 @@ void Repairs::corrupt() {
     // A replacement may begin, but the members never come to rest.
     is_replaceable_ = false;
   }
+  is_outvoted_ = sound * 2 > voters_;
   suspects_ = {victim_id_};
   for (const auto& machine : machines_) {
-    if (sound * 2 <= voters_ && !machine->is_down()) suspects_.insert(machine->id());
+    if (!is_outvoted_ && !plan_.tuning.checks_at_start && !machine->is_down()) suspects_.insert(machine->id());
   }
   nemesis_at(victim_).suffer(Kill{victim_});
   victim().disks().corrupt();
@@ -257,34 +259,65 @@ void Repairs::see_verdict() {
     if (may_get_majority_ && alarmed.size() > 1 && !has_taken(machine->replica().config().request_timeout() / 2))
       return fail("sound members get the alarm before the missing one could report");
   }
-  if (!std::ranges::includes(suspects_, alarmed)) return fail("a member of the majority gets the alarm");
+  if (!check_sides()) return;
+  const bool is_at_start = plan_.tuning.checks_at_start;
   const bool has_stopped = victim().boots() > boots_ + (victim().is_down() ? 0 : 1);
-  if (plan_.tuning.checks_at_start) {
-    // Between two looks, it may have stopped and been replaced.
-    if (victim().is_ready() && victim().id() == victim_id_) return fail("it serves in spite of the check at its start");
-    counts_.add(start_mark, has_stopped);
-    if (has_stopped) end();
-    return;
-  }
-  const bool must_stop = plan_.tuning.rejoins && suspects_.size() == 1;
-  if (must_stop ? has_stopped : alarmed == suspects_) {
-    counts_.add(suspects_.size() == 1 ? majority_mark : tie_mark, 1);
+  const bool must_stop = plan_.tuning.rejoins && is_outvoted_;
+  const auto has_found_out = [this](const auto& machine) {
+    return machine->is_down()
+               ? machine.get() != &victim()
+               : !suspects_.contains(machine->id()) || (machine->is_ready() && machine->status().differs);
+  };
+  const bool has_alarms = is_at_start || alarmed == suspects_;
+  if (must_stop ? has_stopped : has_alarms && std::ranges::all_of(machines_, has_found_out)) {
+    counts_.add(is_outvoted_ ? majority_mark : tie_mark, 1);
+    counts_.add(start_mark, is_at_start);
     cause_ = outvoted_mark;
-    if (!must_stop) return await(&Repairs::see_alarms, "the members have compared their hashes");
+    if (!must_stop) return tempt_victim();
     return is_replaceable_ ? await(&Repairs::see_replacement, "the corrupt member is replaced") : end();
   }
   // Without an interval, only entries lead to the next comparison.
   const std::optional<std::uint64_t> leading = leading_machine(machines_);
-  if (plan_.tuning.check_interval > Duration() || alarmed == suspects_ || !leading || world_.now() < asks_at_) return;
+  if (plan_.tuning.check_interval > Duration() || has_alarms || !leading || world_.now() < asks_at_) return;
   asks_at_ = world_.now() + plan_.entry_time() * 8 + Duration::milliseconds(50);
   operator_.perform(Flood{*leading, 4});
 }
 
-void Repairs::see_alarms() {
+bool Repairs::check_sides() {
+  const std::set<MemberId> alarmed = alarmed_members(machines_);
+  const bool is_at_start = plan_.tuning.checks_at_start;
+  const auto is_excluded = [this](const auto& machine) {
+    return !machine->is_down() && machine->status().differs && !suspects_.contains(machine->id());
+  };
+  std::string_view wrong;
+  if (!std::ranges::includes(suspects_, alarmed)) wrong = "a member of the majority gets the alarm";
+  if (is_at_start && !alarmed.empty()) wrong = "the check at its start raises an alarm";
+  if (std::ranges::any_of(machines_, is_excluded)) wrong = "a sound member stops serving keys";
+  // Between two looks, it may have stopped and been replaced.
+  if (is_at_start && victim().is_ready() && victim().id() == victim_id_ && !victim().status().differs)
+    wrong = "it serves in spite of the check at its start";
+  if (!wrong.empty()) fail(std::string(wrong));
+  return wrong.empty();
+}
+
+void Repairs::tempt_victim() {
+  const auto submit = [this](std::uint64_t machine, kv::Method method, const std::string& message) {
+    if (!transports_.of(machine).is_open()) return;
+    stage_.history.asked_in_vain(1);
+    transports_.of(machine).submit(method, Bytes::copy_of(message), plan_.election_timeout);
+  };
+  submit(victim_, kv::Method::range, encode_request(Get{.keys = all_keys(), .is_serializable = true}));
+  if (const auto leading = leading_machine(machines_))
+    submit(*leading, kv::Method::move_leader, encode_move_leader(victim_id_));
+  await(&Repairs::see_exclusion, "the corrupt member has been asked for keys, and to lead");
+}
+
+void Repairs::see_exclusion() {
   if (victim().is_down() || victim().boots() > boots_ + 1) return fail("it stops, although it is not to be replaced");
-  if (!std::ranges::includes(suspects_, alarmed_members(machines_)))
-    return fail("a member of the majority gets the alarm");
-  if (has_taken(plan_.election_timeout)) end();
+  if (!Disks::has_corrupt_row(victim().replica())) return end();
+  if (is_outvoted_ && victim().status().is_leader) return fail("it leads, although it is outvoted");
+  if (!victim().status().differs) return fail("it serves again with its corrupt state");
+  if (check_sides() && has_taken(plan_.election_timeout * 2)) end();
 }
 
 void Repairs::count(Counts& counts) const {

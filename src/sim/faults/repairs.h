@@ -47,7 +47,10 @@ class Repairs final : private FaultContext, private port::Task {
   void see_second_cluster_end();
   void corrupt();
   void see_verdict();
-  void see_alarms();
+  /// Whether only the suspects have an alarm or refuse keys. Otherwise it fails the run.
+  bool check_sides();
+  void tempt_victim();
+  void see_exclusion();
   void see_replacement();
 
   /// Whether all listed members serve under one leader. Sets `leader_`.
@@ -76,8 +79,9 @@ class Repairs final : private FaultContext, private port::Task {
   MemberId victim_id_;
   std::size_t voters_ = 0;
   bool is_replaceable_ = false;
-  std::uint64_t passes_ = 0;          ///< Of the victim's scrub, before the damage.
-  std::set<MemberId> suspects_;       ///< The members that must get the alarm CORRUPT.
+  std::uint64_t passes_ = 0;     ///< Of the victim's scrub, before the damage.
+  std::set<MemberId> suspects_;  ///< They must serve no keys, and get the alarm unless the start finds them.
+  bool is_outvoted_ = false;
   bool may_get_majority_ = false;     ///< If the member that is down came back.
   std::uint64_t boots_ = 0;           ///< Of the victim, before the fault.
   std::string_view cause_;            ///< The mark of the replacement under way.

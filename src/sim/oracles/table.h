@@ -37,7 +37,7 @@ namespace metastore::sim {
     "disk fails.") \
   X(finds_damage, "storage/finds-damage", "damage", \
     "A damaged file or snapshot, a state that differs and a second cluster are found in bounded time. The right " \
-    "members get the alarm, stop or are replaced.") \
+    "members get the alarm, serve no keys, stop or are replaced. An outvoted member never leads.") \
   X(defragment_frees, "storage/defragment-frees", "defragment", \
     "After a Defragment, `dbSize` is the size in use, and the engine has no record that was freed before it.") \
   X(salvages_the_rest, "storage/salvages-the-rest", "salvage", \
@@ -82,7 +82,7 @@ namespace metastore::sim {
     "A member accepts valid HTTP/2 and keeps to the client's settings. Each response can be decoded, and a member " \
     "breaks a connection only when it stops or the client has stalled.") \
   X(exact_permissions, "auth/exact-permissions", "O7", \
-    "Each entry and each call is permitted or denied as a model of users, roles and tokens says. A watcher gets no "
+    "Each entry and each call is permitted or denied as a model of users, roles and tokens says. A watcher gets no " \
     "event that its user may no longer read, and its stream ends for no other change.") \
   X(members_agree, "kv/members-agree", "O2", \
     "The same log leads to the same state and the same hashes, on every member and after every restart.") \
@@ -136,23 +136,23 @@ enum class Oracle : std::uint8_t {
 #undef METASTORE_ORACLE_ID
 };
 
-    struct OracleRow {
-      std::string_view name;
-      std::string_view code;
-      std::string_view guarantee;
-    };
+struct OracleRow {
+  std::string_view name;
+  std::string_view code;
+  std::string_view guarantee;
+};
 
-    inline constexpr OracleRow oracle_table[] = {
+inline constexpr OracleRow oracle_table[] = {
 #define METASTORE_ORACLE_ROW(id, name, code, guarantee) {name, code, guarantee},
-        METASTORE_ORACLES(METASTORE_ORACLE_ROW)
+    METASTORE_ORACLES(METASTORE_ORACLE_ROW)
 #undef METASTORE_ORACLE_ROW
-    };
+};
 
-    inline std::string oracle_name(Oracle id) { return std::string(oracle_table[static_cast<std::size_t>(id)].name); }
-    inline std::string oracle_code(Oracle id) { return std::string(oracle_table[static_cast<std::size_t>(id)].code); }
-    /// "O5 (watch/no-missed-event)".
-    inline std::string oracle_text(Oracle id) { return oracle_code(id) + " (" + oracle_name(id) + ")"; }
+inline std::string oracle_name(Oracle id) { return std::string(oracle_table[static_cast<std::size_t>(id)].name); }
+inline std::string oracle_code(Oracle id) { return std::string(oracle_table[static_cast<std::size_t>(id)].code); }
+/// "O5 (watch/no-missed-event)".
+inline std::string oracle_text(Oracle id) { return oracle_code(id) + " (" + oracle_name(id) + ")"; }
 
-    }  // namespace metastore::sim
+}  // namespace metastore::sim
 
 #endif  // METASTORE_SIM_ORACLES_TABLE_H_

@@ -491,9 +491,7 @@ void draw_repairs(Plan& plan) {
   plan.ends_with_second_cluster = tuning.rejoins && (plan.members == 1 || tuning.stale_flags > 0);
   // The oracles of a replay rightly object to states that differ.
   if (tuning.checks_recordings) return;
-  // A member keeps only its newest hash. Constant notes on leases could replace it before a peer has answered.
-  if (plan.limits.lease_checkpoint_ms < 1'000 && plan.limits.state_hash_entries < 200) return;
-  plan.ends_with_corruption = plan.machines() > 1 && (tuning.rejoins || prng.chance(1, tuning.checks_at_start ? 2 : 5));
+  plan.ends_with_corruption = plan.machines() > 1 && (tuning.rejoins || prng.chance(1, tuning.checks_at_start ? 4 : 2));
   if (plan.ends_with_corruption && (plan.limits.state_hash_entries > 16 || tuning.check_interval > Duration()))
     tuning.check_interval = prng.between(Duration::seconds(1), Duration::seconds(3));
 }

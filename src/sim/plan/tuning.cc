@@ -11,7 +11,7 @@ Tuning draw_tuning(std::uint64_t seed) {
   tuning.advances_first_election = prng.chance(1, 2);
   if (prng.chance(1, 4)) tuning.compaction_pause = prng.between(Duration(), Duration::milliseconds(10));
   if (prng.chance(1, 4)) tuning.checkpoint_records = 1 + prng.below(100);
-  tuning.checks_at_start = prng.chance(1, 8);
+  tuning.checks_at_start = prng.chance(3, 4);
   if (prng.chance(1, 8)) tuning.check_interval = interval();
   if (prng.chance(1, 8)) tuning.compaction_check_interval = interval();
   if (prng.chance(1, 4)) tuning.trace_bytes = std::uint64_t{16'384} << prng.below(8);

@@ -90,6 +90,9 @@ port::StorageResult<Revision> BackupSource::fetch(port::File& file) {
                               "sound member alone in --endpoints, without --keep"};
   }
   if (!fetched) {
+    if (is(fetched.error(), ErrorCode::differs))
+      return port::StorageError{cause,
+                                "use another member. To save this member's data anyway, use etcdctl snapshot save"};
     if (has_read_ || !is_sign_of_lost_quorum(fetched.error())) return port::StorageError{cause};
     return port::StorageError{cause, "if the quorum is lost, use etcdctl snapshot save, or --data-dir after a stop"};
   }

@@ -194,7 +194,8 @@ class Damage(Rejoining):
             self.assertEqual(0, etcdctl(member.endpoint, "snapshot", "save", f"{member.directory}/saved.db")[0])
 
     def test_an_outvoted_member_is_replaced_and_its_alarm_ends(self):
-        self.cluster = Cluster(METASTORE, arguments=[FLAG, "--limits=state_hash_entries=10"])
+        self.cluster = Cluster(METASTORE, arguments=[FLAG, "--limits=state_hash_entries=10",
+                                                     "--feature-gates=InitialCorruptCheck=false"])
         self.addCleanup(self.cluster.__exit__)
         *sound, corrupt = self.cluster.members
         for members, value in ((sound, "precious"), ([corrupt], "worthless")):

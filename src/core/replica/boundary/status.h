@@ -29,6 +29,7 @@ struct ReplicaStatus {
   bool is_idle = true;            ///< No request waits for its reply, and no backup is under way.
   bool is_handing_over = false;   ///< This member leads and is transferring leadership.
   bool is_removed = false;
+  bool differs = false;  ///< Its state differs from that of its peers, so it serves no keys.
 };
 
 /// The numbers are those of grpc.health.v1.

@@ -98,6 +98,8 @@ void SpaceAlarm::run(Instant now, Effects& effects) {
                      : "memory has room again",
          {{"other-bytes", memory.charged(Use::other)}, {"memory-limit", memory.limit_bytes()}}});
   }
+  // The size of a state that differs says nothing about the cluster's.
+  if (state_.differs()) return;
   raise_if_wanted(now, effects);
   if (quota_.has_healed() && !is_memory_full_) clear_if_healed(now, effects);
 }

@@ -8,28 +8,20 @@
 
 namespace metastore {
 
-void StateComparison::hash_state(LogIndex index) {
+void StateComparison::hash_state(Instant now, LogIndex index) {
   ASSERT(index == state_.applied_index);
   hashed_at_ = index;
   if (state_.members.is_provisional()) return;
   own_ = StateHash{Term(), index, state_.config.is_redacted ? 0 : state_.hash()};
   reported_to_ = {};
-  outvote_.on_point();
+  vote_.on_point(now, index, own_->hash);
 }
 
 void StateComparison::on_hash(MemberId from, const StateHash& hash) {
   if (state_.members.find(from) == nullptr) return;
   if (StateBaseline::is_request(hash)) return baseline_.on_request();
-  const bool is_comparable = own_.has_value() && own_->index == hash.index;
-  if (hash.term == Term()) {
-    if (is_comparable) state_.send(from, StateHash{state_.raft.term(), own_->index, own_->hash});
-    return;
-  }
-  if (is_comparable) {
-    initial_.on_answer(from, *own_, hash);
-    outvote_.on_answer(from, *own_, hash);
-  }
-  if (state_.is_leader()) hashes_.report(from, hash.index, hash.hash);
+  vote_.on_hash(from, hash);
+  if (hash.term != Term() && state_.is_leader()) hashes_.report(from, hash.index, hash.hash);
 }
 
 void StateComparison::mark_point(Instant now) {
@@ -63,16 +55,14 @@ void StateComparison::report() {
   if (!own_.has_value() || reported_to_ == leader || !state_.has_leader()) return;
   reported_to_ = leader;
   own_->term = state_.raft.term();
-  if (state_.is_leader()) return on_hash(state_.config.member, *own_);
+  if (state_.is_leader()) return hashes_.report(state_.config.member, own_->index, own_->hash);
   state_.send(leader.first, *own_);
 }
 
 void StateComparison::run(Instant now, Effects& effects) {
   mark_point(now);
   if (!state_.is_leader()) hashes_.clear();
-  initial_.run(now, own_, effects);
-  outvote_.run(now, own_, effects);
-  if (may_serve()) report();
+  if (vote_.is_agreed()) report();
   if (!state_.raft.accepts_proposals()) return;
   for (const StateHashes::Suspect& suspect : hashes_.judge(now, state_.raft.conf_state().voters)) {
     const kv::Alarm alarm{kv::AlarmType::corrupt, suspect.member};

@@ -34,6 +34,12 @@ bool differ(const std::map<MemberId, std::uint64_t>& hashes) {
 
 }  // namespace
 
+std::optional<std::uint64_t> majority_hash(const std::map<MemberId, std::uint64_t>& hashes,
+                                           const std::vector<MemberId>& voters) {
+  const Count votes = count(hashes, voters);
+  return votes.most * 2 > voters.size() ? std::optional(votes.most_frequent) : std::nullopt;
+}
+
 void StateHashes::report(MemberId from, LogIndex index, std::uint64_t hash) {
   if (index < agreed_) return;
   points_[index].hashes[from] = hash;

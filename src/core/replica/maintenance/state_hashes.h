@@ -16,8 +16,14 @@
 
 namespace metastore {
 
+/// The hash that a majority of the voters has.
+std::optional<std::uint64_t> majority_hash(const std::map<MemberId, std::uint64_t>& hashes,
+                                           const std::vector<MemberId>& voters);
+
 class StateHashes {
  public:
+  static constexpr std::size_t points_max = 64;
+
   struct Point {
     std::map<MemberId, std::uint64_t> hashes;
     std::set<MemberId> suspects;  ///< Already returned by judge().
@@ -44,8 +50,6 @@ class StateHashes {
   void clear();
 
  private:
-  static constexpr std::size_t points_max = 64;
-
   const Duration timeout_;
   std::map<LogIndex, Point> points_;
   LogIndex agreed_;  ///< The newest point at which a majority of voters agrees.

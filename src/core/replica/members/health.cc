@@ -62,11 +62,12 @@ void Health::report(Instant now, Effects& effects) {
   HealthReport& made = all.common;
   // No read is confirmed before the leader has committed an entry of its term.
   const bool is_current = made.applied >= raft.compacted_index() && raft.mark_at(made.applied).term == raft.term();
-  made.serves = publication_.serves() && !is_stopping_ && !is_away_ && !state_.is_learner() && state_.has_leader() &&
-                is_current && std::min(stuck_since_, read_waits_since_) > now - timeout() * 2;
+  made.serves = publication_.serves() && !state_.differs() && !is_stopping_ && !is_away_ && !state_.is_learner() &&
+                state_.has_leader() && is_current && std::min(stuck_since_, read_waits_since_) > now - timeout() * 2;
   const bool is_untested = now < probed_until_ && now >= synced_at_ + timeout() * 3;
   made.can_vote = !is_stopping_ && !is_untested && raft.disk_busy_since() > now - timeout();
-  const bool is_damaged = replacements_.is_damaged() || state_.applier->alarms().is_raised(kv::AlarmType::corrupt);
+  const bool is_damaged =
+      replacements_.is_damaged() || state_.differs() || state_.applier->alarms().is_raised(kv::AlarmType::corrupt);
   made.can_lead = made.can_vote && !is_damaged && !has_finding_ && now >= std::max(declines_until_, backs_off_until_);
   for (const auto& [id, peer] : peers_) {
     if (is_fresh(now, peer.at) && changes_.is_connected(id, now)) made.reached.push_back(id);

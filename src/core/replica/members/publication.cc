@@ -82,10 +82,13 @@ void Publication::advance_round(Instant now) {
 }
 
 void Publication::serve_if_ready(Effects& effects) {
-  if (serves_ || !is_caught_up_ || !state_.is_published() || !state_.has_leader()) return;
-  // As a learner, it would refuse the clients that used its former self.
-  if (state_.members.is_successor(state_.config.member)) return;
-  serves_ = effects.serve = true;
+  if (!serves_) {
+    if (!is_caught_up_ || !state_.is_published() || !state_.has_leader()) return;
+    // As a learner, it would refuse the clients that used its former self.
+    if (state_.members.is_successor(state_.config.member)) return;
+    serves_ = effects.serve = true;
+  }
+  if (state_.differs() || std::exchange(has_announced_, true)) return;
   effects.log_lines.push_back({LogLevel::info, "ready to serve client requests", {}});
 }
 

@@ -54,8 +54,9 @@ class Publication {
   std::optional<Duration> last_round_took_;
   bool is_caught_up_ = false;
   bool serves_ = false;
+  bool has_announced_ = false;  ///< A member whose state differs accepts clients, but does not call itself ready.
   METASTORE_FIELDS(proposed_, judged_, proposed_version_, round_, round_index_, confirmed_at_, last_round_took_,
-                   is_caught_up_, serves_);
+                   is_caught_up_, serves_, has_announced_);
 };
 
 }  // namespace metastore

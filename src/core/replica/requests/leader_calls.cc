@@ -167,7 +167,8 @@ void LeaderCalls::reply(RequestId id, const Variant<Bytes, ErrorCode>& result, E
   if (found == peer_calls_.end()) return;
   LeaderReply reply{.term = found->second.term, .id = found->second.id};
   if (const auto* error = get_if<ErrorCode>(&result)) {
-    reply.error = *error;
+    // The follower then asks again, by when another member leads.
+    reply.error = *error == ErrorCode::differs ? ErrorCode::leader_changed : *error;
   } else if (get_as<Bytes>(result).size() > state_.config.limits.peer_frame_bytes_max / 2) {
     reply.error = ErrorCode::reply_too_large;
   } else {

@@ -78,6 +78,7 @@ Bytes health_response(HealthStatus status) {
 Bytes status_response(const kv::Header& header, const ReplicaStatus& status) {
   std::vector<std::string> errors;
   if (status.leader == MemberId()) errors.emplace_back(text(ErrorCode::no_leader));
+  if (status.differs) errors.emplace_back(text(ErrorCode::differs));
   for (const kv::Alarm& alarm : status.alarms) {
     errors.push_back("memberID:" + std::to_string(alarm.member.value()) + " alarm:" + std::string(name(alarm.type)));
   }

@@ -69,6 +69,33 @@ bool ReplicaState::is_published() const {
 
 std::string ReplicaState::version() const { return config.version + std::string(version_mark(*this)); }
 
+std::optional<ErrorCode> ReplicaState::refusal_for_difference(const kv::Request& request,
+                                                              const auth::Caller& caller) const {
+  using enum kv::Method;
+  if (!differs()) return std::nullopt;
+  switch (request.method()) {
+    case status:
+    case alarm:
+    case hash:
+    case hash_kv:
+    case member_list:
+    case member_remove:
+    case authenticate:
+    case auth_status:
+      return std::nullopt;
+    case put:
+    case delete_range:
+    case txn:
+    case compact:
+      return ErrorCode::not_executed;
+    default:
+      // The probe of /livez must pass, because a restart would mend nothing.
+      if (caller.kind == auth::Caller::Kind::member && request.consistency() == kv::Consistency::local)
+        return std::nullopt;
+      return ErrorCode::differs;
+  }
+}
+
 bool ReplicaState::is_behind(const auth::Caller& caller) const {
   if (caller.kind == auth::Caller::Kind::token) return caller.proven_at > applied_index.value();
   return caller.proven_at != auth::ageless && caller.proven_at > accounts().revision();

@@ -22,6 +22,9 @@
 
 namespace metastore {
 
+/// What the last comparison with the peers has shown about this member's state (maintenance/state_vote.h).
+enum class Standing : std::uint8_t { agreed, tied, outvoted };
+
 struct ReplicaState {
   ReplicaState(const Config& config, Recovered recovered, Instant now);
 
@@ -44,6 +47,10 @@ struct ReplicaState {
   bool is_published() const;
   /// What this member publishes as its version (stored/root_set_up.h).
   std::string version() const;
+
+  bool differs() const { return standing != Standing::agreed; }
+  /// A member whose state differs serves only what an operator needs to examine it and to repair the cluster.
+  std::optional<ErrorCode> refusal_for_difference(const kv::Request& request, const auth::Caller& caller) const;
 
   /// Whether commands of the Auth service may be proposed.
   bool can_change_accounts() const { return accounts().is_used() || do_all_know(members, CommandLevel::auth); }
@@ -83,9 +90,10 @@ struct ReplicaState {
   std::uint64_t last_proposal_id;
   /// False while its memory is needed for a snapshot. The member then applies nothing, and refuses clients.
   bool has_store = true;
+  Standing standing = Standing::agreed;
   std::map<MemberId, std::uint64_t> peer_memory_limits;  ///< The last one that each peer has told this run.
   METASTORE_FIELDS(memory, raft, raft_output, sent, applier, holds, members, cluster_version, applied_index,
-                   unsaved_entries_bytes, counts, last_proposal_id, has_store, peer_memory_limits);
+                   unsaved_entries_bytes, counts, last_proposal_id, has_store, peer_memory_limits, standing);
 };
 
 }  // namespace metastore

@@ -35,8 +35,8 @@ void SnapshotExchange::on_entries_read(Instant now, const EntriesRead& event) {
   state_.raft.on_log_read(now, event.read, event.entries, state_.raft_output);
 }
 
-void SnapshotExchange::run(Instant now, Effects& effects) {
-  send(now);
+void SnapshotExchange::run(Instant now, bool may_send, Effects& effects) {
+  send(now, may_send);
   receive(now, effects);
   count(now);
 }
@@ -73,7 +73,7 @@ void SnapshotExchange::log_transfer(std::string_view message, MemberId peer) {
   state_.raft_output.log_lines.push_back({LogLevel::info, message, {{"remote-peer-id", raft::describe(peer)}}});
 }
 
-void SnapshotExchange::send(Instant now) {
+void SnapshotExchange::send(Instant now, bool may_send) {
   if (!state_.is_leader()) sender_.close_all();
   if (!sender_.empty()) {
     for (const raft::PeerStatus& peer : state_.raft.peers()) {
@@ -93,6 +93,11 @@ void SnapshotExchange::send(Instant now) {
   for (const MemberId peer : sender_.take_lost(now)) {
     count_wasted(peer, "the peer has restarted or is silent, or a compaction has freed records of the snapshot");
     state_.raft.on_snapshot_sent(now, peer, false);
+  }
+  if (!may_send && state_.is_leader()) {
+    // Their peers wait until this leader may send again, or has gone.
+    for (const MemberId peer : sender_.peers()) state_.raft_output.snapshots_wanted.push_back(peer);
+    return sender_.close_all();
   }
   for (const MemberId peer : std::exchange(state_.raft_output.snapshots_wanted, {})) {
     if (!state_.raft.on_snapshot_opened(peer, state_.applied_index)) continue;

@@ -27,7 +27,7 @@ class SnapshotExchange {
   void on_log_written(LogWriteId id) { log_written_ = id; }
   void on_entries_read(Instant now, const EntriesRead& event);
   /// Sends and receives parts, and begins to install a complete snapshot.
-  void run(Instant now, Effects& effects);
+  void run(Instant now, bool may_send, Effects& effects);
 
   bool is_idle() const {
     return sender_.empty() && !is_receiving() && state_.raft.floor_index() == state_.raft.compacted_index();
@@ -49,7 +49,7 @@ class SnapshotExchange {
   Instant wake_at(Instant now) const;
 
  private:
-  void send(Instant now);
+  void send(Instant now, bool may_send);
   void receive(Instant now, Effects& effects);
   /// For metrics: notes which transfers have begun, or ended without being counted.
   void count(Instant now);

@@ -190,7 +190,7 @@ void AccessOracle::follow_watch(View& view, RequestId id, Instant now, LogIndex 
 }
 
 void AccessOracle::check_watch_end(View& view, const StreamEnd& ended, const Replica& replica) {
-  const bool serves = !view.is_stopping && replica.has_store() && !replica.status().is_removed;
+  const bool serves = !view.is_stopping && replica.has_store() && !replica.status().is_removed && !replica.differs();
   if (ended.error == ErrorCode::stopped && serves) {
     ++watches_ended_;
     complain(view.watches.on_ended(ended.id, models_, view.applied));

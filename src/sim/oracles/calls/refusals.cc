@@ -115,7 +115,11 @@ bool RefusalOracle::has_cause(const Call& call, ErrorCode error) const {
       if (call.method == kv::Method::lease_keep_alive && replica_.health().sends_clients_away()) return true;
       // The oracle auth/exact-permissions checks these.
       if (call.method == kv::Method::watch && replica_.accounts().is_used()) return true;
-      return (is_stopping_ && is_endless(call.method)) || has_run_ || lacks_store_ || replica_.status().is_removed;
+      return (is_stopping_ && is_endless(call.method)) || has_run_ || lacks_store_ || replica_.status().is_removed ||
+             replica_.differs();
+    case ErrorCode::differs:
+    case ErrorCode::not_executed:
+      return replica_.differs();
     case ErrorCode::no_leader:
       return kv::kind(call.method) == kv::Kind::stream || replica_.status().is_removed;
     case ErrorCode::deadline_exceeded:

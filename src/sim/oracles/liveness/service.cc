@@ -156,7 +156,9 @@ ServiceOracle::View ServiceOracle::look(const std::vector<RunningMember>& runnin
                          [&](const RunningMember* other) { return reaches(*member, *other) == reaches(*one, *other); });
     };
     const auto may_be_late = [&](const RunningMember* member) {
-      const auto is_successor = [&](const RunningMember* other) { return other->id == member->hands_over_to; };
+      const auto is_successor = [&](const RunningMember* other) {
+        return other->id == member->hands_over_to && other->may_lead;
+      };
       const bool has_successor = std::any_of(group.begin(), group.end(), is_successor);
       return !member->is_able || member->voters != one->voters ||
              (member->hands_over_to != MemberId() && !has_successor);

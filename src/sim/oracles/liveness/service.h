@@ -60,6 +60,7 @@ struct RunningMember {
   MemberId leader = {};               ///< The leader that it follows; 0: none.
   bool is_connected_to_leader = {};   ///< It notices at once when the leader's process ends.
   MemberId hands_over_to = {};        ///< The target of its leader transfer; 0: none.
+  bool may_lead = true;               ///< False if its state differs from that of its peers.
   std::vector<MemberId> voters = {};  ///< The voters according to its log, sorted.
   std::set<MemberId> speaks_to = {};  ///< Members that its messages reach.
   LogIndex applied_index = {};

@@ -115,6 +115,7 @@ RunningMember ServiceObserver::running_member() const {
   member.leader = raft.leader();
   member.is_connected_to_leader = subject_.member->peer_link().is_connected(raft.leader());
   member.hands_over_to = raft.transferee();
+  member.may_lead = !subject_.replica().differs();
   member.voters = raft.conf_state().voters;
   member.applied_index = subject_.replica().status().applied_index;
   member.last_index = raft.last_index();

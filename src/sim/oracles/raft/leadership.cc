@@ -67,7 +67,8 @@ void LeadershipOracle::see(const Allegiance& current) {
     if (leads()) {
       const bool is_removed = std::ranges::count(current.voters, terms_.self) == 0;
       if (is_report_) owed_ = raft::Resignation::blocked_entries;
-      if (cause_ == Cause::none && !is_removed && !is_report_) wrong_ = "steps down without a cause";
+      if (cause_ == Cause::none && !is_removed && !is_report_ && !current.differs)
+        wrong_ = "steps down without a cause";
       has_left_for_silence_ = cause_ == Cause::silence;
       may_name_successor_ = true;
     } else if (last_.leader != MemberId() && cause_ == Cause::none) {
@@ -78,7 +79,8 @@ void LeadershipOracle::see(const Allegiance& current) {
   }
   if (current.is_transferring && !last_.is_transferring) {
     if (is_report_) owed_ = raft::Resignation::better_voter;
-    if (!is_report_ && !is_leaving_ && transfers_asked_.empty()) wrong_ = "transfers leadership without a request";
+    if (!is_report_ && !is_leaving_ && !current.differs && transfers_asked_.empty())
+      wrong_ = "transfers leadership without a request";
   }
   may_name_successor_ = may_name_successor_ || current.is_transferring;
   last_ = {current.term, current.leader, current.is_transferring};

@@ -24,6 +24,7 @@ struct Allegiance {
   MemberId leader;
   bool is_transferring = false;
   std::span<const MemberId> voters = {};  ///< Valid only during the call that gets it.
+  bool differs = false;                   ///< Its state is not that of its peers, so it may give way.
 };
 
 /// Checks one run of a member. Times are by the member's clock.

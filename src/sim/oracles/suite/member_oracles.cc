@@ -100,6 +100,7 @@ void MemberOracles::on_booted(const MemberSettings& settings, std::uint64_t boot
   handover_.on_booted();
   late_renewals_.on_booted();
   defragments_.on_booted();
+  differences_.on_booted();
   cost_.on_booted();
   if (!subject_.plan.is_sequential) subject_.replica().check_invariants();
   raft_.on_booted();
@@ -123,6 +124,7 @@ void MemberOracles::on_input(const Input& input, BytesView encoded) {
   handover_.on_input(input);
   late_renewals_.on_input(input);
   defragments_.on_input(input);
+  differences_.on_input(input);
   cost_.on_input(input);
   promptness_.on_input(input);
   false_alarms_.on_input(input);
@@ -191,6 +193,7 @@ void MemberOracles::on_turn(const ReplicaStatus& status, const Effects& effects)
   handover_.on_turn(status, effects);
   late_renewals_.on_turn(status, effects);
   defragments_.on_turn(status, effects);
+  differences_.on_turn(status, effects);
   recipe_steps_.on_turn(effects, now);
   promptness_.on_turn(status, effects);
   check_causes(status, effects);
@@ -252,7 +255,8 @@ RunningMember MemberOracles::running_member() const {
 
 Allegiance MemberOracles::allegiance() const {
   const raft::Raft& raft = subject_.replica().raft();
-  return {raft.term(), raft.leader(), raft.transferee() != MemberId(), raft.conf_state().voters};
+  return {raft.term(), raft.leader(), raft.transferee() != MemberId(), raft.conf_state().voters,
+          subject_.replica().differs()};
 }
 
 void MemberOracles::check_causes(const ReplicaStatus& status, const Effects& effects) {
@@ -450,6 +454,7 @@ void MemberOracles::count(Counts& counts) const {
   handover_.count(counts);
   late_renewals_.count(counts);
   defragments_.count(counts);
+  differences_.count(counts);
   cost_.count(counts);
   counts.add("judged: refusals, turns that reached a limit", overloaded_turns_);
   counts.add("mark: turns that ended within an entry", half_applied_);

@@ -29,6 +29,7 @@
 #include "sim/oracles/raft/raft_observer.h"
 #include "sim/oracles/raft/transfers.h"
 #include "sim/oracles/storage/defragments.h"
+#include "sim/oracles/storage/differences.h"
 #include "sim/oracles/subject.h"
 #include "sim/oracles/suite/oracles.h"
 #include "sim/oracles/suite/twin.h"
@@ -93,6 +94,7 @@ class MemberOracles {
   TransferOracle handover_{subject_};
   LateRenewalOracle late_renewals_{subject_};
   DefragmentOracle defragments_{subject_};
+  DifferenceOracle differences_{subject_};
   CostOracle cost_{subject_};
   Twin twin_{Prng(subject_.plan.seed, "twin"),
              !subject_.plan.is_sequential && subject_.machine == 1 + subject_.plan.seed % subject_.plan.members,
