@@ -66,9 +66,9 @@
   X(duration, watch_progress_notify_interval, "watch-progress-notify-interval", "DURATION", "10m",                     \
     "How often an idle watcher that asked for progress gets the revision; at least 100ms.")                            \
   X(boolean, enable_grpc_gateway, "enable-grpc-gateway", "", "true", "Serve the JSON gateway under /v3/.")             \
-  X(text, cors, "cors", "LIST", "*", "Origins whose pages may use the HTTP routes, separated by commas.")              \
+  X(text, cors, "cors", "LIST", "", "Origins whose web pages may use the HTTP routes, separated by commas; *: all.")   \
   X(text, host_whitelist, "host-whitelist", "LIST", "*",                                                               \
-    "Host names that HTTP requests without TLS may have, separated by commas.")                                        \
+    "Host names that HTTP requests without TLS may have, separated by commas; * does not count for browsers.")         \
   X(number, snapshot_count, "snapshot-count", "N", "10000",                                                            \
     "Applied entries after which old log files can be removed.")                                                       \
   X(number, snapshot_catchup_entries, "snapshot-catchup-entries", "N", "5000",                                         \

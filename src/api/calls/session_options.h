@@ -9,6 +9,7 @@
 #include "core/base/limits.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
+#include "core/base/urls.h"
 
 namespace metastore::api {
 
@@ -40,10 +41,11 @@ struct SessionOptions {
   bool serves_json = true;                          ///< The routes under /v3/ (--enable-grpc-gateway).
   bool serves_keys = true;                          ///< The routes under /keys/ (--enable-keys-routes).
   bool serves_console = false;                      ///< The page under /console/ (--console).
-  /// Origins whose pages may use the HTTP routes (--cors). Empty or with "*": all, unless `serves_json` is off.
+  /// Origins whose pages may use the HTTP routes (--cors). With "*": all, unless `serves_json` is off.
   std::vector<std::string> allowed_origins = {};
   /// Host names that an HTTP request without TLS may have (--host-whitelist). Empty or with "*": all.
   std::vector<std::string> allowed_hosts = {};
+  std::vector<Url> advertised_urls = {};  ///< --advertise-client-urls
 
   /// How long a client may leave a request unfinished.
   Duration client_deadline() const {

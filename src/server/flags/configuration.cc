@@ -431,6 +431,9 @@ Verdict read_member_flags(const Flags& flags, std::uint64_t memory_bytes, Config
                      .serves_console = flags.console && flags.enable_grpc_gateway,
                      .allowed_origins = list_of(flags.cors),
                      .allowed_hosts = list_of(flags.host_whitelist)};
+  for (const std::string& url : member.config.client_urls) {
+    if (const auto parsed = parse_url(url)) member.sessions.advertised_urls.push_back(parsed.value());
+  }
   if (flags.given.contains("port")) member.short_paths_port = static_cast<int>(flags.port);
   if (flags.console && !flags.enable_grpc_gateway) {
     configuration.warnings.emplace_back("--console is ignored: the page needs --enable-grpc-gateway");
