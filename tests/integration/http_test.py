@@ -345,7 +345,36 @@ class Flags(unittest.TestCase):
             self.assertEqual(etcdctl(grpc, "put", "a", "1")[0], 0)
             self.assertNotEqual(etcdctl(server.endpoint, "--command-timeout=300ms", "put", "a", "2")[0], 0)
             self.assertEqual(HttpClient(self, server.endpoint).request("GET", "/keys/a")[1], b"1")
-            self.assertEqual(HttpClient(self, grpc).request("GET", "/keys/a")[0], 421)
+            self.assertEqual(HttpClient(self, server.endpoint).request("GET", "/accounting/top")[0], 200)
+            for path in "/keys/a", "/accounting/top":
+                self.assertEqual(HttpClient(self, grpc).request("GET", path)[0], 421)
+
+    def test_without_the_gateway_the_port_for_http_has_no_data_and_top_uses_the_port_for_grpc(self):
+        ca = Authority(self.enterContext(temporary_directory(prefix="metastore-http-")))
+        for name in "server", "ann":
+            ca.issue(name)
+        *ports, grpc_port = free_ports(3)
+        grpc = f"https://{HOST}:{grpc_port}"
+        server = self.enterContext(Server(METASTORE, [
+            f"--listen-client-urls={grpc}", f"--listen-client-http-urls=http://{HOST}:{ports[0]}", *ca.flags("server"),
+            "--client-cert-auth", f"--trusted-ca-file={ca.path('ca.pem')}", "--enable-grpc-gateway=false"],
+            ports=ports))
+        self.assertEqual(etcdctl(grpc, *ca.client_flags("ann"), "put", "pay/roll", "secret")[0], 0)
+        plain = HttpClient(self, server.endpoint)
+        for method, path, remedy in [("GET", "/keys/?prefix", b"use gRPC"), ("DELETE", "/keys/?prefix", b"use gRPC"),
+                                     ("GET", "/accounting/keys", b"ask at --listen-client-urls"),
+                                     ("GET", "/accounting/top", b"ask at --listen-client-urls")]:
+            status, body, _ = plain.request(method, path)
+            self.assertEqual((status, remedy in body), (421, True), path)
+        for path in "/health", "/readyz", "/metrics", "/version":
+            self.assertEqual(plain.request("GET", path)[0], 200, path)
+
+        def top(*flags):
+            return subprocess.run([METASTORE, "top", "--once", *flags], capture_output=True, text=True, check=False)
+
+        self.assertIn("pay/", top(f"--endpoints={grpc}", *ca.client_flags("ann")).stdout)
+        self.assertEqual(top(f"--endpoints={grpc}", *ca.client_flags()).returncode, 1)
+        self.assertIn("ask at --listen-client-urls", top(f"--endpoints={server.endpoint}").stderr)
 
 
 class ShortPaths(unittest.TestCase):
@@ -363,6 +392,9 @@ class ShortPaths(unittest.TestCase):
         for path in "/", "/a/b", "/console", "/health", "/%68ealth", "/v3", "/keys":
             self.assertIn(short.request("PUT", path, "v")[0], (404, 405), path)
         self.assertEqual(other.keys(""), ["color"])
+
+    def test_that_port_serves_keys_without_the_gateway(self):
+        self.assertEqual(self.start("--enable-grpc-gateway=false")[0].request("PUT", "/color", "blue")[0], 204)
         other.enable_auth("a/")
         self.assertEqual(short.request("GET", "/color")[0], 401)
 

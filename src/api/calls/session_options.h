@@ -20,8 +20,8 @@ using StreamId = Tagged<struct StreamIdTag, std::int32_t>;
 enum class Admission : std::uint8_t {
   served,
   short_paths,  ///< Also /NAME for /keys/NAME: --port.
-  grpc,         ///< Only gRPC: --listen-client-urls, if there is --listen-client-http-urls.
-  http,         ///< Everything but gRPC: --listen-client-http-urls.
+  grpc,         ///< gRPC, and /accounting/ if the gateway is off: --listen-client-urls beside the next flag.
+  http,         ///< Everything but gRPC, or no data if the gateway is off: --listen-client-http-urls.
   pages,        ///< Only metrics and health: --listen-metrics-urls.
   peers,        ///< Only /version and /members: --listen-peer-urls.
   refused,      ///< An answer that there are too many connections.

@@ -42,6 +42,14 @@ std::optional<HttpResponse> clean_or_redirect(std::string& target) {
   return HttpResponse{.status = 308, .headers = header_line("Location", target)};
 }
 
+/// Not 404, which a client of /keys/ would take for a missing key.
+HttpResponse no_data_here(bool is_accounting) {
+  const std::string remedy =
+      is_accounting ? "ask at --listen-client-urls" : "use gRPC, or turn the gateway on and guard this port";
+  return {421, plain_text,
+          "with --enable-grpc-gateway=false, --listen-client-http-urls serves no data; " + remedy + "\n"};
+}
+
 /// Whether it reads or writes /NAME. The names of routes are reserved, also those of etcd and those that are off.
 bool names_key(const HttpRequest& request) {
   constexpr std::string_view reserved[] = {"",       "accounting", "config", "console", "debug",   "favicon.ico",
@@ -60,7 +68,9 @@ void HttpExchange::begin(HttpRequest request, Instant now, bool is_open) {
   const SessionOptions& options = context_.options;
   if (context_.admission == Admission::pages) return answer_page(request);
   if (context_.admission == Admission::peers) return respond(peer_page(request, context_.facts));
-  if (context_.admission == Admission::grpc) {
+  const bool is_accounting = request.target.starts_with(accounting_path);
+  // Without the gateway, the accounting moves from the port for HTTP to the port that guards the keys.
+  if (context_.admission == Admission::grpc && (options.serves_json || !is_accounting)) {
     return respond({421, plain_text, "only gRPC is served here; HTTP is served at --listen-client-http-urls\n"});
   }
   if (context_.admission == Admission::short_paths && options.serves_keys && names_key(request))
@@ -73,8 +83,9 @@ void HttpExchange::begin(HttpRequest request, Instant now, bool is_open) {
   const bool is_json = options.serves_json && is_json_path(request.target);
   const bool is_keys = options.serves_keys && request.target.starts_with(keys_path);
   const bool is_console = options.serves_console && is_console_path(request.target);
-  const bool is_accounting = request.target.starts_with(accounting_path);
   if (!is_json && !is_keys && !is_console && !is_accounting) return answer_page(request);
+  // On etcd such a port has only health and metrics, so operators leave it unguarded.
+  if (context_.admission == Admission::http && !options.serves_json) return respond(no_data_here(is_accounting));
   if (const auto refusal = refuse_origin(request, options, context_.is_encrypted)) return respond(*refusal);
   if (is_console) return respond(console_response(request));
   if (is_accounting) return call_accounting(request);
