@@ -13,7 +13,7 @@ hunt_packages=("${clang_packages[@]}" doctest-dev libmimalloc-dev)
 test_packages=(etcd-client libgrpc++-dev protobuf-compiler-grpc git curl strace procps openssl python3-grpcio
   python3-protobuf valgrind)
 deep_packages=("${clang_packages[@]}" clang-tidy-19 debhelper systemd jq libcurl4-openssl-dev gdb
-  chromium eslint rumur python3-venv)
+  chromium libnss3-tools eslint rumur python3-venv)
 
 as_root() { if [[ $EUID == 0 ]]; then "$@"; else sudo "$@"; fi; }
 is_root_without_password() { [[ $EUID == 0 ]] || sudo -n true 2>/dev/null; }

@@ -135,9 +135,7 @@ TEST_CASE("/health reads a key and reports the result") {
   CHECK(!member.gateway.is_idle());
   member.answer(RequestId(1), Bytes());
   CHECK(member.exchange(socket) ==
-        "HTTP/1.1 200 OK\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: 29\r\n"
-        "Access-Control-Allow-Origin: *\r\nAccess-Control-Allow-Methods: POST, GET, OPTIONS, PUT, DELETE\r\n"
-        "Access-Control-Allow-Headers: accept, content-type, authorization\r\n\r\n"
+        "HTTP/1.1 200 OK\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: 29\r\n\r\n"
         "{\"health\":\"true\",\"reason\":\"\"}");
   member.exchange(socket, get_health);
   member.answer(RequestId(2), ErrorCode::timeout);

@@ -44,6 +44,6 @@ if part == 'all' or part == 'checked'
     'gateway_test.cc', 'grpc/grpc_test.cc', 'hostile_bytes_test.cc', 'http/http1_session_test.cc',
     'http2/header_decoder_test.cc', 'http2/http2_client_test.cc', 'http2/http2_exchanges_test.cc',
     'http2/http2_limits_test.cc', 'http2/http2_session_test.cc', 'http2/transport_test.cc',
-    'locks/lock_service_test.cc', 'routes/health_test.cc', 'routes/http_call_test.cc',
+    'locks/lock_service_test.cc', 'routes/health_test.cc', 'routes/http_access_test.cc', 'routes/http_call_test.cc',
     dependencies: [api_dep, doctest_dep], link_with: api_testing_lib), suite: 'unit', timeout: 120)
 endif

@@ -6,3 +6,5 @@ test('undo in the console', python_test, args: files('undo_view_test.py'), depen
   suite: 'console', timeout: 120)
 test('merged page', python_test, args: files('merged_page_test.py'), depends: [metastore, metastore_sim, load_client],
   suite: 'console', timeout: 300)
+test('other sites in a browser', python_test, args: files('other_sites_test.py'), depends: metastore,
+  suite: 'console', timeout: 300)

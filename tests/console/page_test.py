@@ -1,10 +1,8 @@
 """The console in Chromium, with real members."""
 
 import base64
-import http.server
 import json
 import shutil
-import threading
 import unittest
 
 from tests.console.page import Page, panel
@@ -457,25 +455,6 @@ class Console(unittest.TestCase):
             page.set_theme(theme)
             red = page.evaluate(r"Number(/\d+/.exec(getComputedStyle(document.body).backgroundColor))")
             self.assertEqual(red > 128, is_bright)
-
-    def test_another_site_can_neither_frame_the_console_nor_read_the_accounting(self):
-        self.start()
-
-        class Site(http.server.BaseHTTPRequestHandler):
-            def do_GET(self):
-                self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Type: text/html\r\n\r\n<body>another site")
-
-        site = self.enterContext(http.server.ThreadingHTTPServer((HOST, 0), Site))
-        threading.Thread(target=site.serve_forever).start()
-        self.addCleanup(site.shutdown)
-        member = f"http://{self.server.endpoint}"
-        self.page.open(f"http://{HOST}:{site.server_port}/")
-        self.assertEqual([self.page.evaluate(f"fetch('{member}{path}').then(() => 'read', () => 'hidden')")
-                          for path in ("/version", "/accounting/top", "/console/")], ["read", "hidden", "hidden"])
-        self.page.evaluate("new Promise(onload => document.body.append(Object.assign("
-                           f"document.createElement('iframe'), {{src: '{member}/console/', onload}}))).then(() => 0)")
-        self.assertIn("frame-ancestors", str(self.page.errors()))
-        self.page.events.clear()
 
     def test_the_notation_loses_no_byte_and_a_difference_no_line(self):
         self.start()

@@ -70,22 +70,24 @@ class Routes(unittest.TestCase):
             status, _, headers = self.http.request("GET", path, None, {"Origin": "http://named.example"})
             self.assertEqual((status, headers["Access-Control-Allow-Origin"]), (200, "http://named.example"))
 
-    def test_without_tls_only_a_loopback_or_listed_host_vouches_for_the_own_origin(self):
-        self.start("--console", "--cors=http://named.example", "--host-whitelist=*,listed.example")
-        for host, is_vouched in [("localhost:1", True), ("127.0.0.9", True), ("[::1]:1", True),
-                                 ("listed.example:1", True), ("rebound.example", False), ("*", False),
-                                 ("127.0.0.1.rebound.example", False), ("localhost.rebound.example", False),
-                                 ("10.0.0.1:1", False)]:
-            self.assertEqual(self.status("/console/", Host=host), 200 if is_vouched else 421, host)
-            self.assertEqual(self.status("/v3/maintenance/status", "POST", Host=host, Origin=f"http://{host}"),
-                             200 if is_vouched else 403, host)
+    def test_without_tls_a_browser_must_use_an_address_or_a_known_name(self):
+        self.start("--console", "--cors=http://named.example", "--host-whitelist=*,listed.example",
+                   "--advertise-client-urls=http://advertised.example:2379")
+        for host, status in [("localhost:1", 200), ("127.0.0.9", 200), ("[::1]:1", 200), ("10.0.0.1:1", 200),
+                             ("listed.example:1", 200), ("advertised.example:1", 200), ("rebound.example", 421),
+                             ("*", 421), ("127.0.0.1.rebound.example", 421), ("localhost.rebound.example", 421)]:
+            page = {"Host": host, "User-Agent": "Mozilla/5.0"}
+            self.assertEqual(self.status("/console/", **page), status, host)
+            self.assertEqual(self.status("/v3/maintenance/status", "POST", **page, Origin=f"http://{host}"), status,
+                             host)
 
     def test_the_accounting_refuses_a_name_that_a_page_may_have_rebound(self):
         self.start()
         for headers, status in [({"Host": "rebound.example"}, 421), ({"Host": "10.0.0.1:1"}, 200),
                                 ({"Host": "[fd00::1]:1"}, 200),
                                 ({"Host": "member.example", "Sec-Fetch-Site": "none"}, 200),
-                                ({"Origin": f"http://{self.server.endpoint}"}, 403)]:
+                                ({"Origin": f"http://{self.server.endpoint}"}, 200),
+                                ({"Host": "rebound.example", "Origin": "http://rebound.example"}, 421)]:
             self.assertEqual(self.status(ACCOUNTING, **headers), status, headers)
 
     def test_a_certificate_acts_for_the_console_and_for_no_other_page(self):
@@ -93,7 +95,7 @@ class Routes(unittest.TestCase):
         for name in "server", "ann":
             ca.issue(name)
         *ports, port = free_ports(3)
-        self.start("--console", f"--listen-client-urls=http://{HOST}:{ports[0]},https://{HOST}:{port}",
+        self.start("--console", "--cors=*", f"--listen-client-urls=http://{HOST}:{ports[0]},https://{HOST}:{port}",
                    "--client-cert-auth", f"--trusted-ca-file={ca.path('ca.pem')}", *ca.flags("server"), ports=ports)
         self.http.enable_auth("app/")
         context = ssl.create_default_context(cafile=ca.path("ca.pem"))

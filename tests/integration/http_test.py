@@ -315,12 +315,13 @@ class Flags(unittest.TestCase):
             self.assertEqual((status, headers["Access-Control-Allow-Origin"]), (200, "http://a.example"))
             self.assertEqual(client.request("POST", "/v3/maintenance/status")[0], 404)
 
-    def test_no_page_reaches_keys_without_the_gateway_and_the_routes_can_be_turned_off(self):
+    def test_a_page_reaches_keys_only_by_cors_and_the_routes_can_be_turned_off(self):
         page = {"Origin": "http://a.example"}
-        for flag, headers, status in [("--enable-grpc-gateway=false", page, 403), ("--cors=*", page, 204),
-                                      ("--enable-grpc-gateway=false", {}, 204),
-                                      ("--enable-keys-routes=false", {}, 404)]:
-            with Server(METASTORE, [flag]) as server:
+        for flags, headers, status in [([], page, 403), (["--cors="], page, 403), (["--cors=*"], page, 204),
+                                       (["--cors=*", "--enable-grpc-gateway=false"], page, 403),
+                                       (["--enable-grpc-gateway=false"], {}, 204),
+                                       (["--enable-keys-routes=false"], {}, 404)]:
+            with Server(METASTORE, flags) as server:
                 self.assertEqual(HttpClient(self, server.endpoint).request("PUT", "/keys/a", "", headers)[0], status)
 
     def test_the_peer_port_tells_version_and_members(self):
@@ -392,11 +393,11 @@ class ShortPaths(unittest.TestCase):
         for path in "/", "/a/b", "/console", "/health", "/%68ealth", "/v3", "/keys":
             self.assertIn(short.request("PUT", path, "v")[0], (404, 405), path)
         self.assertEqual(other.keys(""), ["color"])
+        other.enable_auth("a/")
+        self.assertEqual(short.request("GET", "/color")[0], 401)
 
     def test_that_port_serves_keys_without_the_gateway(self):
         self.assertEqual(self.start("--enable-grpc-gateway=false")[0].request("PUT", "/color", "blue")[0], 204)
-        other.enable_auth("a/")
-        self.assertEqual(short.request("GET", "/color")[0], 401)
 
     def test_they_go_with_the_routes_of_keys(self):
         self.assertEqual(self.start("--enable-keys-routes=false")[0].request("PUT", "/color", "blue")[0], 404)

@@ -23,7 +23,7 @@ NAMES = ("chromium", "chromium-headless-shell", "chrome-headless-shell", "google
 class Browser:
     """A browser with one empty page. The caller must close it. Without Chromium, the test is skipped."""
 
-    def __init__(self):
+    def __init__(self, *flags, home=None):
         path = next(filter(None, map(shutil.which, NAMES)), None)
         if path is None:
             raise unittest.SkipTest("it needs Debian's package chromium or chromium-headless-shell")
@@ -33,12 +33,12 @@ class Browser:
         self._asked, self._told = write_asked, read_told
         command = [path, "--headless", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run", "--disable-quic",
                    "--disable-background-networking", "--disable-component-update", "--disable-sync",
-                   "--remote-debugging-pipe", f"--user-data-dir={self._folder}/profile", "about:blank"]
+                   "--remote-debugging-pipe", f"--user-data-dir={self._folder}/profile", *flags, "about:blank"]
         if os.geteuid() == 0:  # Chromium's sandbox refuses root.
             command.append("--no-sandbox")
         self._process = subprocess.Popen(
             ["bash", "-c", f'exec "$@" 3<&{read_asked} 4>&{write_told}', "browser", *command],
-            env={**os.environ, "TMPDIR": self._folder, "HOME": self._folder}, cwd=self._folder,
+            env={**os.environ, "TMPDIR": self._folder, "HOME": home or self._folder}, cwd=self._folder,
             pass_fds=(read_asked, write_told), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         os.close(read_asked)
         os.close(write_told)

@@ -49,7 +49,7 @@ TEST_CASE("one HTTP/2 connection carries gRPC, JSON and pages, each answered whe
   CHECK(client.member.inbox.callers == std::vector<port::Credentials>{{"", ""}, {"secret", ""}});
   client.member.answer(RequestId(2), Bytes());
   const Frames json = client.send();
-  CHECK(json.front().starts_with("HEADERS 1: :status=200 content-type=application/json content-length=2 access-"));
+  CHECK(json.front() == "HEADERS 1: :status=200 content-type=application/json content-length=2");
   CHECK(client.reader.body(1) == "{}");
   client.member.answer(RequestId(1), Bytes());
   CHECK(client.send().back() == "HEADERS 3 end: grpc-status=0");
@@ -59,7 +59,7 @@ TEST_CASE("one HTTP/2 connection carries gRPC, JSON and pages, each answered whe
 TEST_CASE("the response to HEAD over HTTP/2 has a length and no body") {
   FrameClient client;
   const Frames frames = client.send(client.head(1, "HEAD", "/metrics"));
-  CHECK(frames.front().find(" content-length=10 ") != std::string::npos);
+  CHECK(frames.front().ends_with(" content-length=10"));
   CHECK(frames.back() == "DATA 1 0 end");
 }
 

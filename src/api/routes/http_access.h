@@ -1,8 +1,17 @@
-// Which web pages may use the HTTP routes: --cors and --host-whitelist. Both protect against pages in a user's browser.
-// Neither authenticates a client, because any other program can send any header.
+// Which web pages may use the routes that have data, and the console: --cors and --host-whitelist. Both protect against
+// pages in a user's browser. Neither authenticates a client, because any other program can send any header.
 //
-// Both flags allow everything by default, as in etcd. The private routes, accounting and console, ignore that default.
-// They serve only origins that are named, and only hosts that DNS rebinding cannot have brought here.
+// A page of another site has three ways to a member.
+// 1. Its request names the page: in Origin, in Referer, or as foreign in Sec-Fetch-Site. It is refused unless --cors
+//    allows the page. CORS alone would only hide the response, because a browser sends a POST or opens a WebSocket
+//    without asking first.
+// 2. Its request names no page, which only a GET without TLS can do. A navigation to a key is refused. Any other such
+//    request is served, because it may be a program's, and the response forbids the browser to hand it to the page.
+// 3. The page's own name comes to mean the member's address (DNS rebinding). Only Host reveals that, so without TLS a
+//    browser must use a name that is known to be the member's. Other programs may use any name.
+//
+// Source: the Fetch standard, "Origin header", "forbidden request-header" and "Cross-Origin-Resource-Policy header";
+// Fetch Metadata Request Headers, "The Sec-Fetch-Site HTTP Request Header".
 #ifndef METASTORE_API_ROUTES_HTTP_ACCESS_H_
 #define METASTORE_API_ROUTES_HTTP_ACCESS_H_
 
@@ -21,15 +30,15 @@ inline constexpr std::string_view console_path = "/console/";
 /// Also without the last slash.
 bool is_console_path(std::string_view target);
 
-/// Status 421 if the request's Host is not allowed, which prevents DNS rebinding. Only for requests without TLS.
+/// Status 421 if --host-whitelist excludes the request's Host. As in etcd, it is for all routes and clients without
+/// TLS.
 std::optional<HttpResponse> refuse_host(const HttpRequest& request, const SessionOptions& options);
 
-/// Status 403 if it comes from a page whose origin is not allowed. CORS alone would only hide the response from the
-/// page: a browser sends a POST or opens a WebSocket without asking first.
-std::optional<HttpResponse> refuse_origin(const HttpRequest& request, const SessionOptions& options, bool is_encrypted);
+/// Status 403 for a page that --cors does not allow, and 421 for a name that a page may have rebound.
+std::optional<HttpResponse> refuse_page(const HttpRequest& request, const SessionOptions& options, bool is_encrypted);
 
 /// A browser presents its certificate for any page. So the certificate stands for the caller only if the request comes
-/// from no page, or from an origin that is named: by --cors, or as the console's own.
+/// from no page, from the member's own origin, or from an origin that --cors names.
 bool can_use_certificate(const HttpRequest& request, const SessionOptions& options);
 
 /// The header lines that tell a browser which pages may use the response.

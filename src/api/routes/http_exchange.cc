@@ -86,7 +86,7 @@ void HttpExchange::begin(HttpRequest request, Instant now, bool is_open) {
   if (!is_json && !is_keys && !is_console && !is_accounting) return answer_page(request);
   // On etcd such a port has only health and metrics, so operators leave it unguarded.
   if (context_.admission == Admission::http && !options.serves_json) return respond(no_data_here(is_accounting));
-  if (const auto refusal = refuse_origin(request, options, context_.is_encrypted)) return respond(*refusal);
+  if (const auto refusal = refuse_page(request, options, context_.is_encrypted)) return respond(*refusal);
   if (is_console) return respond(console_response(request));
   if (is_accounting) return call_accounting(request);
   is_json ? call_json(request, now, is_open) : call_keys(request, now);
