@@ -84,6 +84,9 @@ class Preflight {
 
   Status<std::string> check_flags() {
     if (!configuration_.keeps_state) return std::string("--engine=memory would start without etcd's data");
+    if (!configuration_.new_cluster_mistake.empty() && configuration_.starts_new_cluster &&
+        !storage::PosixFiles::open_existing(configuration_.data_dir + "/member"))
+      return configuration_.new_cluster_mistake;
     for (const std::string& path : configuration_.log.files) {
       if (const auto status = server::check_writable(path); !status) return "--log-outputs: " + status.error();
     }

@@ -9,6 +9,7 @@ import signal
 import socket
 import subprocess
 import unittest
+from unittest import mock
 
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports, ids
 from tests.options import METASTORE
@@ -32,11 +33,27 @@ class Files(Members):
         member = self.member(environment={"ETCD_CONFIG_FILE": "etcd.yml"})
         self.refused(member, "cannot read --config-file etcd.yml: No such file")
         pathlib.Path(member.directory, "etcd.yml").write_text(
-            f"name: 'filed'\ndata-dir:\nlisten-client-urls: http://{member.endpoint}\n"
+            f"name: 'filed'\nwal-dir:\ndata-dir: filed\nlisten-client-urls: http://{member.endpoint}\n"
             f"listen-peer-urls: {member.peer_url}\ndiscovery-fallback: 'proxy'\nlog-outputs: [stderr]\n",
             encoding="utf-16", newline="\r\n")
         self.assertEqual(["filed"], list(ids(member.start())))
         self.assertIn("--name is ignored beside --config-file", member.log())
+
+    def test_a_dropped_data_directory_refuses_the_start_and_preflight_and_moves_nothing(self):
+        member = self.member().start()
+        etcdctl(member.endpoint, "put", "k", "v")
+        member.terminate()
+        os.rename(member.data_directory, f"{member.directory}/m1.metastore")
+        command = [word for word in member.command() if not word.startswith("--data-dir")]
+        member.environment = {"METASTORE_DATA_DIR": "other"}
+        with mock.patch.object(member, "command", lambda: command):
+            self.assertRaisesRegex(AssertionError, "exited with 1", member.start)
+        preflight = subprocess.run([METASTORE, "preflight", *command[1:]], env=member.environment, text=True,
+                                   cwd=member.directory, capture_output=True, timeout=READY_SECONDS, check=False)
+        for output in member.log(), preflight.stderr:
+            self.assertRegex(output, "METASTORE_DATA_DIR is unknown.* move .* from m1.metastore.* ETCD_DATA_DIR")
+        os.rename(f"{member.directory}/m1.metastore", member.data_directory)
+        self.assertEqual("k\nv\n", etcdctl(member.start().endpoint, "get", "k")[1])
 
     def test_each_output_gets_every_line(self):
         member = self.member("--log-outputs=stdout,own.log", "--log-format=console").start()

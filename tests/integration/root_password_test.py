@@ -95,21 +95,27 @@ class RootPassword(unittest.TestCase):
             self.assertTrue(self.logs_in(member, "word "))
             self.assertIn("ends with a space", member.log())
 
-    def test_each_form_of_an_empty_path_gets_a_warning(self):
+    def test_each_form_of_a_dropped_password_refuses_a_new_cluster_and_its_preflight(self):
         flag = ["--initial-root-password-file="]
+        variables = [{"METASTORE_INITIAL_ROOT_PASSWORD_FILE": ""}, {"METASTORE_INITIAL_ROOT_PASSWORD": "hidden"},
+                     {"ETCD_ROOT_PASSWORD": "hidden"}]
         for member in (Server(METASTORE, flag), self.with_config_file("", flag),
                        self.with_config_file("initial-root-password-file:", []),
-                       Server(METASTORE, environment={"METASTORE_INITIAL_ROOT_PASSWORD_FILE": ""})):
-            with member:
-                self.assertIn("serves without a login", member.log())
+                       *(Server(METASTORE, environment=one) for one in variables)):
+            self.addCleanup(member.__exit__)
+            preflight = subprocess.run([METASTORE, "preflight", *member.command()[1:]], env=member.environment,
+                                       capture_output=True, text=True, timeout=60, check=False)
+            self.assertRaisesRegex(AssertionError, "exited with 1", member.start)
+            for output in preflight.stderr, member.log():
+                self.assertIn("the new cluster would be open to everyone", output)
+                self.assertNotIn("hidden", output)
 
     def test_a_cluster_that_has_taken_a_write_is_not_changed(self):
         for route, request in (("kv/put", {"key": b64("a")}), ("auth/user/add", {"name": "root", "password": "own"}),
                                ("lease/grant", {"ID": 7, "TTL": 600})):
-            with self.subTest(route), Server(METASTORE, environment={"ETCD_ROOT_PASSWORD": "hidden"}) as member:
+            with self.subTest(route), Server(METASTORE) as member:
                 http = HttpClient(self, member.endpoint)
                 http.call(route, **request)
-                self.assertIn("to create root, give --initial-root-password-file", member.log())
                 member.arguments += self.flags(b"first")
                 for _ in range(2):
                     self.restart(member)

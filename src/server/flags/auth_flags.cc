@@ -32,9 +32,6 @@ Status<std::string> read_password(std::string text, std::string& password) {
 Result<AuthPlan, std::string> auth_of(const Flags& flags, std::vector<std::string>& warnings) {
   AuthPlan plan;
   plan.root_password_file = flags.initial_root_password_file;
-  // An unset variable in a script must not leave a cluster open.
-  if (plan.root_password_file.empty() && flags.given.contains("initial-root-password-file"))
-    warnings.emplace_back("--initial-root-password-file is empty, so a new cluster serves without a login");
   if (flags.bcrypt_cost >= 4 && flags.bcrypt_cost <= 31) {
     plan.bcrypt_cost = flags.bcrypt_cost;
   } else {

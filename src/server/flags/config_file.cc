@@ -7,12 +7,11 @@
 
 #include "cli/suggestion.h"
 #include "core/base/integer.h"
+#include "server/flags/dropped_settings.h"
 #include "server/flags/yaml_settings.h"
 
 namespace metastore::server {
 namespace {
-
-constexpr std::string_view password_flag = "initial-root-password-file";
 
 /// The start of a key, and what stands for it in the flag's name. The first match counts.
 /// Source: the JSON names in etcd's embed.Config.
@@ -85,43 +84,45 @@ std::string flag_text(const cli::AbsentFlag& flag, const std::string& value) {
 
 cli::Suggestion suggestion_for(std::string key) {
   std::ranges::replace(key, '_', '-');
-  std::string letters = key;
-  std::erase(letters, '-');
-  // An ignored root password would leave a new cluster open, so a rough resemblance to its key is enough.
-  if (letters.ends_with("rootpasswordfile") || letters.ends_with("initialpasswordfile")) key = password_flag;
   cli::Suggestion suggestion(key);
   for (const cli::FlagRow& known : cli::member_flags()) suggestion.consider(known.name, std::string(known.name));
   return suggestion;
 }
 
+/// Like meant_flag(). No key belongs to another program, so a rougher resemblance to root's password is enough.
+std::string_view flag_meant_by_key(const std::string& key) {
+  const bool is_password = key.find("root") != std::string::npos && key.find("pass") != std::string::npos;
+  return is_password ? password_flag : meant_flag(key);
+}
+
 Status<std::string> take_setting(const YamlSetting& setting, Flags& flags) {
   const std::string flag = flag_of_key(setting.key);
-  const auto warn = [&](const std::string& what) {
-    flags.warnings.push_back(flags.config_file + ", " + setting.about(setting.key + what));
-  };
+  const std::string spelled = flags.config_file + ", " + setting.about(setting.key);
   if (std::ranges::any_of(sections, [&](const auto& section) { return section.first == setting.key + "."; })) {
     return setting.about(setting.key + " takes indented settings of the form 'name: value'");
   }
   if (const auto absent = std::ranges::find(cli::absent_flags(), flag, &cli::AbsentFlag::flag);
       absent != cli::absent_flags().end()) {
-    flags.absent.push_back(
-        {&*absent, flags.config_file + ", " + setting.about(setting.key), flag_text(*absent, setting.value)});
+    flags.absent.push_back({&*absent, spelled, flag_text(*absent, setting.value)});
     return Done{};
   }
   const auto row = std::ranges::find(cli::member_flags(), flag.substr(0, flag.find('.')), &cli::FlagRow::name);
   if (row == cli::member_flags().end() || flag == "config-file" || flag == "version" || flag == "help-limits") {
     const cli::Suggestion suggestion = suggestion_for(flag);
-    warn(" is unknown and ignored" + (suggestion.best() == flag ? "" : suggestion.clause()));
-    if (suggestion.best() == password_flag) flags.misspelt_password = flags.warnings.back();
+    flags.warnings.push_back(spelled + " is unknown and ignored" +
+                             (suggestion.best() == flag ? "" : suggestion.clause()));
+    if (const std::string_view meant = flag_meant_by_key(flag); !meant.empty())
+      flags.settings.push_back({meant, setting.value, spelled, "is unknown"});
     return Done{};
   }
   if (row->name != flag)
     return setting.about(std::string(row->name) +
                          " takes a value, not settings; check the indentation, or quote the value");
-  if (const Complaint complaint = flags.set(*row, flag_text(*row, setting.value)); !complaint.empty()) {
+  if (const Complaint complaint = flags.take(*row, flag_text(*row, setting.value), spelled); !complaint.empty()) {
     return setting.about("invalid value \"" + setting.value + "\" for " + setting.key + ": " + std::string(complaint));
   }
-  if (!flags.given.insert(row->name).second) warn(" overrides line " + std::to_string(flags.lines[row->name]));
+  if (flags.lines.contains(row->name))
+    flags.warnings.push_back(spelled + " overrides line " + std::to_string(flags.lines[row->name]));
   flags.lines[row->name] = setting.line;
   return Done{};
 }
@@ -136,7 +137,6 @@ Result<Flags, Exit> flags_of_file(const Flags& typed, std::string_view text) {
   if (settings.value().empty()) return bad_configuration(typed.config_file + " has no settings");
   Flags flags;
   flags.config_file = typed.config_file;
-  // One of them may be about a root password that has no effect.
   flags.warnings = typed.warnings;
   for (const YamlSetting& setting : settings.value()) {
     if (const auto taken = take_setting(setting, flags); !taken) {
@@ -145,14 +145,18 @@ Result<Flags, Exit> flags_of_file(const Flags& typed, std::string_view text) {
   }
   // etcd demands this flag beside --listen-client-urls only on the command line.
   if (flags.given.contains("listen-client-urls")) flags.given.insert("advertise-client-urls");
-  for (const std::string_view flag : typed.given) {
-    // To ignore this one would leave a new cluster open.
-    if (flag == password_flag && flags.initial_root_password_file.empty()) {
-      flags.initial_root_password_file = typed.initial_root_password_file;
-      flags.given.insert(flag);
-    } else if (flag != "config-file") {
-      flags.warnings.push_back("--" + std::string(flag) + " is ignored beside --config-file");
+  for (Setting setting : typed.settings) {
+    // Of the other flags and variables, only root's password file counts.
+    if (setting.fate.empty() && setting.flag == password_flag && flags.initial_root_password_file.empty()) {
+      const auto row = std::ranges::find(cli::member_flags(), password_flag, &cli::FlagRow::name);
+      flags.take(*row, setting.value, setting.spelled);
+      continue;
     }
+    if (setting.fate.empty() && setting.flag != "config-file") {
+      setting.fate = "is ignored beside --config-file";
+      flags.warnings.push_back(setting.spelled + " " + setting.fate);
+    }
+    flags.settings.push_back(std::move(setting));
   }
   return flags;
 }

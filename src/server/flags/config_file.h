@@ -11,7 +11,7 @@
 
 namespace metastore::server {
 
-/// `text`: the contents of `typed.config_file`. The other flags of `typed` are ignored, with a warning.
+/// `text`: the contents of `typed.config_file`. The other flags of `typed` are dropped, except root's password.
 Result<Flags, Exit> flags_of_file(const Flags& typed, std::string_view text);
 
 /// Adds to `sentence` the lines of the file that set the flags which it names.

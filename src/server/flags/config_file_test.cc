@@ -125,10 +125,8 @@ TEST_CASE("a configuration file replaces flags and variables, and what is ignore
   const Flags flags = flags_of_file(parse_flags(arguments, variables).value(), "nmae: x").value();
   CHECK(flags.name == "default");
   CHECK(flags.warnings == std::vector<std::string>{"a.yml, line 1: nmae is unknown and ignored (did you mean name?)",
-                                                   "--max-wals is ignored beside --config-file",
-                                                   "--name is ignored beside --config-file"});
-  const std::vector<std::string_view> bitnami = {"ETCD_ROOT_PASSWORD=word", "ETCD_CONFIG_FILE=a.yml"};
-  CHECK(flags_of_file(parse_flags({}, bitnami).value(), "name: x").value().warnings.at(0).ends_with("password-file"));
+                                                   "--name is ignored beside --config-file",
+                                                   "ETCD_MAX_WALS is ignored beside --config-file"});
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "core/replica/boundary/config.h"
 #include "recorder/ring.h"
 #include "server/flags/config_file.h"
+#include "server/flags/dropped_settings.h"
 #include "server/flags/former_flags.h"
 #include "server/flags/initial_cluster.h"
 
@@ -489,8 +490,7 @@ Result<Configuration, std::string> interpret(const Flags& typed, std::uint64_t m
   if (const Verdict verdict = read_bootstrap_flags(flags, configuration); !verdict) {
     configuration.bootstrap_mistake = with_lines(verdict.error(), flags);
   }
-  if (!flags.misspelt_password.empty() && flags.initial_root_password_file.empty())
-    configuration.new_cluster_mistake = flags.misspelt_password + "; the new cluster would be open to everyone";
+  if (const Verdict verdict = check_dropped_settings(flags, configuration); !verdict) return verdict.error();
   return configuration;
 }
 

@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/urls.h"
+#include "server/flags/dropped_settings.h"
 
 namespace metastore::server {
 namespace {
@@ -31,36 +32,48 @@ class Reader {
   Reader(std::span<const std::string_view> environment, Flags& flags) : flags_(flags) {
     for (const std::string_view variable : environment) {
       const std::size_t equals = variable.find('=');
-      const bool is_known = variable.starts_with(etcd_prefix) || variable.starts_with(own_prefix);
-      // As in etcd, an empty variable counts as not set.
-      if (!is_known || equals == std::string_view::npos || equals + 1 == variable.size()) continue;
-      variables_.emplace(variable.substr(0, equals), variable.substr(equals + 1));
+      if (equals == std::string_view::npos) continue;
+      const std::string_view name = variable.substr(0, equals);
+      const std::string_view value = variable.substr(equals + 1);
+      if (name == "BITNAMI_APP_NAME") is_bitnami_ = true;
+      const std::string_view prefix = name.substr(0, name.find('_'));
+      if (prefix == name || (!is_near(prefix, etcd_prefix) && !is_near(prefix, own_prefix))) continue;
+      // As in etcd, an empty variable counts as not set. But a missing secret must not leave a new cluster open.
+      if (!value.empty()) {
+        variables_.emplace(name, value);
+      } else if (name.substr(prefix.size()) == cli::variable_of("_", password_flag)) {
+        flags_.settings.push_back({password_flag, "", std::string(name), "is empty"});
+      }
     }
     // These are for etcd's start script, and for etcd on unsupported architectures.
     variables_.erase("ETCD_VERSION");
     variables_.erase("ETCD_UNSUPPORTED_ARCH");
   }
 
+  /// Reads all variables, even after a mistake, because a mistake does not count beside --config-file.
   Status<std::string> read() {
     for (const cli::FlagRow& row : cli::member_flags()) {
-      if (row.is_own()) continue;
-      if (const auto status = set(row, cli::variable_of(etcd_prefix, row.name)); !status) return status;
+      if (!row.is_own()) set(row, cli::variable_of(etcd_prefix, row.name));
     }
     for (const cli::AbsentFlag& flag : cli::absent_flags()) note(flag);
     for (const cli::FlagRow& row : cli::member_flags()) {
       if (!row.is_own()) continue;
       for (const std::string_view prefix : {own_prefix, etcd_prefix}) {
         const std::string name = cli::variable_of(prefix, row.name);
-        if (!is_meant(row.name, prefix, value_of(name))) continue;
-        if (const auto status = set(row, name); !status) return status;
+        if (is_meant(row.name, prefix, value_of(name))) set(row, name);
       }
     }
     for (const auto& [name, value] : variables_) {
-      std::string& warning = flags_.warnings.emplace_back("unrecognized environment variable " + std::string(name));
-      // Bitnami's scripts read it, and create root themselves.
-      if (name.starts_with("ETCD_ROOT_PASSWORD")) warning += "; to create root, give --initial-root-password-file";
+      flags_.warnings.push_back("unrecognized environment variable " + std::string(name));
+      const std::string_view flag = meant_flag(name.substr(name.find('_') + 1));
+      if (!flag.empty()) flags_.settings.push_back({flag, std::string(value), std::string(name), "is unknown"});
     }
-    return Done{};
+    // Bitnami's scripts create root themselves. They also set ETCD_DATA_DIR when they pass a file that ignores it.
+    std::erase_if(flags_.settings, [this](const Setting& setting) {
+      return is_bitnami_ && (setting.spelled.starts_with("ETCD_ROOT_PASSWORD") ||
+                             (setting.spelled == "ETCD_DATA_DIR" && !flags_.config_file.empty()));
+    });
+    return status_;
   }
 
  private:
@@ -69,17 +82,17 @@ class Reader {
     return found == variables_.end() ? std::string_view() : found->second;
   }
 
-  Status<std::string> set(const cli::FlagRow& row, const std::string& name) {
+  void set(const cli::FlagRow& row, const std::string& name) {
     const std::string value(value_of(name));
-    if (value.empty()) return Done{};
+    if (value.empty()) return;
     variables_.erase(variables_.find(name));
-    if (!flags_.given.insert(row.name).second) {
-      flags_.warnings.push_back(name + " is shadowed by the command line's --" + std::string(row.name));
-      return Done{};
+    if (flags_.given.contains(row.name)) {
+      const std::string fate = "is shadowed by the command line's --" + std::string(row.name);
+      flags_.warnings.push_back(name + " " + fate);
+      flags_.settings.push_back({row.name, value, name, fate});
+    } else if (const Complaint complaint = flags_.take(row, value, name); !complaint.empty() && status_) {
+      status_ = "invalid value \"" + value + "\" for " + name + ": " + std::string(complaint);
     }
-    const Complaint complaint = flags_.set(row, value);
-    if (complaint.empty()) return Done{};
-    return "invalid value \"" + value + "\" for " + name + ": " + std::string(complaint);
   }
 
   void note(const cli::AbsentFlag& flag) {
@@ -118,18 +131,14 @@ class Reader {
 
   Flags& flags_;
   std::map<std::string_view, std::string_view> variables_;
+  bool is_bitnami_ = false;
+  Status<std::string> status_ = Done{};  ///< The first mistake.
 };
 
 }  // namespace
 
 Status<std::string> read_environment(std::span<const std::string_view> environment, Flags& flags) {
-  Status<std::string> status = Reader(environment, flags).read();
-  // Like the empty flag, an empty variable gets a warning.
-  for (const std::string_view prefix : {own_prefix, etcd_prefix}) {
-    if (std::ranges::count(environment, cli::variable_of(prefix, "initial-root-password-file") + "=") > 0)
-      flags.given.insert("initial-root-password-file");
-  }
-  return status;
+  return Reader(environment, flags).read();
 }
 
 }  // namespace metastore::server

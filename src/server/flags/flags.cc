@@ -38,6 +38,15 @@ Complaint Flags::set(const cli::FlagRow& row, std::string_view text) {
   return {};
 }
 
+Complaint Flags::take(const cli::FlagRow& row, const std::string& text, const std::string& spelled) {
+  for (Setting& earlier : settings) {
+    if (earlier.flag == row.name && earlier.fate.empty()) earlier.fate = "is shadowed by a later " + spelled;
+  }
+  settings.push_back({row.name, text, spelled});
+  given.insert(row.name);
+  return set(row, text);
+}
+
 std::vector<std::string> list_of(std::string_view text) {
   std::vector<std::string> list;
   for (const std::string_view part : parts_of(text)) {
@@ -63,10 +72,10 @@ Result<Flags, Exit> read_flags(const cli::Arguments& arguments, std::span<const 
     const auto row = std::ranges::find(cli::member_flags(), flag, &cli::FlagRow::name);
     const auto absent = std::ranges::find(cli::absent_flags(), flag, &cli::AbsentFlag::flag);
     if (row != cli::member_flags().end()) {
-      ASSERT(flags.set(*row, value).empty());
-      if (!flags.given.insert(row->name).second && row->name == "prefix-quotas")
+      if (flags.given.contains(row->name) && row->name == "prefix-quotas")
         flags.warnings.emplace_back(
             "--prefix-quotas is repeated, and only the last one counts; join the rules with commas");
+      ASSERT(flags.take(*row, value, "--" + std::string(flag)).empty());
     } else if (absent != cli::absent_flags().end()) {
       std::erase_if(flags.absent, [&](const cli::AbsentSetting& former) { return former.flag == &*absent; });
       flags.absent.push_back({&*absent, "--" + std::string(flag), value});

@@ -37,19 +37,29 @@ struct FlagTypes {
 /// Empty if the value has the flag's type, else Go's error text.
 using Complaint = std::string_view;
 
+/// One flag, variable or key, as the user has written it.
+struct Setting {
+  std::string_view flag;  ///< The flag that it sets, or was meant to set.
+  std::string value;
+  std::string spelled;    ///< "--name", "ETCD_NAME" or "a.yml, line 1: name".
+  std::string fate = {};  ///< Why it is dropped, such as "is unknown". Empty: the flag has this value.
+};
+
 struct Flags {
   Flags();
   /// Requires: `row` is one of cli::member_flags().
   Complaint set(const cli::FlagRow& row, std::string_view text);
+  /// Like set(), for a setting of the user. It shadows an earlier setting of the flag.
+  Complaint take(const cli::FlagRow& row, const std::string& text, const std::string& spelled);
 
 #define METASTORE_FLAG_FIELD(kind, field, ...) FlagTypes::kind field;
   METASTORE_FLAGS(METASTORE_FLAG_FIELD)
 #undef METASTORE_FLAG_FIELD
 
-  std::set<std::string_view> given;        ///< Flags that the user has set.
-  std::vector<cli::AbsentSetting> absent;  ///< Absent flags that were set. Of repetitions only the last is here.
-  std::vector<std::string> warnings;       ///< To be logged: what was ignored.
-  std::string misspelt_password;  ///< The warning about a key that should have been initial-root-password-file.
+  std::set<std::string_view> given;               ///< Flags that the user has set.
+  std::vector<cli::AbsentSetting> absent;         ///< Absent flags that were set. Of repetitions only the last is here.
+  std::vector<std::string> warnings;              ///< To be logged: what was ignored.
+  std::vector<Setting> settings;                  ///< Including the dropped ones, which dropped_settings.h judges.
   std::map<std::string_view, std::size_t> lines;  ///< Where --config-file sets a flag.
 };
 

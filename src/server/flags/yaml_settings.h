@@ -21,7 +21,7 @@ struct YamlSetting {
   std::string about(const std::string& what) const { return "line " + std::to_string(line) + ": " + what; }
 };
 
-/// Leaves out settings that are null or empty, but for the password file, whose absence needs a warning.
+/// Leaves out settings that are null or empty, but for the password file, which must not be empty.
 /// Errors: a sentence that begins with the line.
 Result<std::vector<YamlSetting>, std::string> yaml_settings(std::string_view text);
 
