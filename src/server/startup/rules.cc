@@ -397,8 +397,9 @@ bool is_from_founder(const net::Roster& roster) { return cluster_id({roster.from
 Decision decide(const Situation& situation) {
   const auto& [flags, directory, answers] = situation;
   Decision decision = listens(flags, directory) ? decide_by_listening(situation) : decide_at_once(situation);
-  const bool is_refused = decision.outcome == StartOutcome::bootstrap && !flags.new_cluster_mistake.empty();
-  return is_refused ? refusal(flags.new_cluster_mistake) : decision;
+  // With --auto-rejoin, only one initial member bootstraps. The others offer their data ids for that, and then join.
+  const bool is_new_cluster = decision.outcome == StartOutcome::bootstrap || decision.offers_data_id;
+  return is_new_cluster && !flags.new_cluster_mistake.empty() ? refusal(flags.new_cluster_mistake) : decision;
 }
 
 }  // namespace metastore::server

@@ -191,6 +191,22 @@ TEST_CASE("the table of the manual has the same rules and outcomes") {
   CHECK(tested.size() == documented.size());
 }
 
+TEST_CASE("a dropped password refuses each initial member of a new cluster, and no other start") {
+  const auto is_refused = [](Case one) {
+    one.flags.new_cluster_mistake = "no password";
+    return one.decision().why == "no password";
+  };
+  CHECK(is_refused(Case()));
+  CHECK(is_refused(Case().rejoins().others_are_empty(DataId(6)).promised(false).after(2)));
+  Case second = Case().rejoins();
+  second.flags.member.config.name = "m2";
+  second.flags.advertise_peer_urls = {url(2)};
+  CHECK(is_refused(second.others_are_empty({})));
+  for (const Case& one : {Case().sound(), Case().existing().hears(MemberId(11), {}), Case().rejoins().is_listed(),
+                          Case().rejoins().after(99)})
+    CHECK_FALSE(is_refused(one));
+}
+
 TEST_CASE("only a member list with another directory at its URL keeps a lone member from booting") {
   CHECK(Case().rejoins().alone().sound().is_listed_with_other_data().decision().is_contradicted);
   CHECK_FALSE(Case().rejoins().alone().sound().is_listed().decision().is_contradicted);
