@@ -189,6 +189,13 @@ bool has_begun(const Configuration& configuration) {
   return !found || found.value();
 }
 
+/// Whether --engine=memory would serve an empty store in place of a member's data.
+bool hides_data(const Configuration& configuration) {
+  if (configuration.keeps_state) return false;
+  const auto files = storage::PosixFiles::open_existing(configuration.data_dir);
+  return files && (files.value()->exists(storage::identity_path) || files.value()->exists(storage::etcd_database));
+}
+
 void choose_data_directory(Flags& flags) {
   if (flags.given.contains("data-dir")) return;
   const DefaultDirectory directory = default_directory(flags.name);
@@ -441,6 +448,10 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
   const std::string& mistake = configuration.bootstrap_mistake;
   const auto refuse = [&](const Exit& exit) { return leave(after_warnings(configuration.warnings, exit)); };
   if (!mistake.empty() && !has_begun(configuration)) return refuse(bad_configuration(mistake));
+  if (hides_data(configuration)) {
+    return refuse(bad_configuration("--engine=memory would serve an empty store, but " + configuration.data_dir +
+                                    " holds a member; remove --engine to serve its data, or give another --data-dir"));
+  }
   guard_member_exits(remove_locks);
   fit_pages_to(configuration.member.config.limits.memory_bytes_max);
   Server server(configuration, environment);

@@ -55,6 +55,15 @@ class Files(Members):
         os.rename(f"{member.directory}/m1.metastore", member.data_directory)
         self.assertEqual("k\nv\n", etcdctl(member.start().endpoint, "get", "k")[1])
 
+    def test_the_memory_engine_does_not_hide_the_data_of_a_member(self):
+        member = self.member().start()
+        member.terminate()
+        member.arguments.append("--engine=memory")
+        self.assertRaisesRegex(AssertionError, "exited with 1", member.start)
+        self.assertIn(f"{member.data_directory} holds a member; remove --engine", member.log())
+        member.arguments.append("--data-dir=other")
+        member.start()
+
     def test_each_output_gets_every_line(self):
         member = self.member("--log-outputs=stdout,own.log", "--log-format=console").start()
         member.terminate()
