@@ -9,7 +9,23 @@
 namespace metastore::server {
 namespace {
 
-void append_string(std::string& out, std::string_view text) { append_json_string(out, text, JsonStyle::log); }
+/// Clients choose names and keys. A control character or a mark of direction in them could make a line read like
+/// another one, so it gets JSON's escape.
+void append_visible(std::string& out, std::string_view text) {
+  while (!text.empty()) {
+    const Character character = first_character(text);
+    const std::string_view bytes = text.substr(0, character.size);
+    if (character.is_visible()) {
+      out += bytes;
+    } else {
+      const std::string quoted = json_string(bytes, JsonStyle::visible);
+      out.append(quoted, 1, quoted.size() - 2);
+    }
+    text.remove_prefix(character.size);
+  }
+}
+
+void append_string(std::string& out, std::string_view text) { append_visible(out, json_string(text, JsonStyle::log)); }
 
 /// The last folder and the file name of a path, as in zap's short caller.
 std::string_view short_path(std::string_view path) {
@@ -42,12 +58,8 @@ std::string caller_of(const LogLine& line) {
 
 void append_console_line(std::string& out, WallTime time, const LogLine& line) {
   append_time(out, time);
-  out.append("\t")
-      .append(level_name(line.level))
-      .append("\t")
-      .append(caller_of(line))
-      .append("\t")
-      .append(message_of(line));
+  out.append("\t").append(level_name(line.level)).append("\t").append(caller_of(line)).append("\t");
+  append_visible(out, message_of(line));
   for (const LogField& field : line.fields) {
     out += &field == &line.fields.front() ? "\t{" : ", ";
     append_string(out, field.key);

@@ -1,5 +1,6 @@
 // Formats log lines as etcd's log lines: one JSON object a line, in zap's form, with the keys level, ts, caller and
-// msg, then the line's own fields (etcd: Log lines). The output is valid JSON whatever bytes the fields hold.
+// msg, then the line's own fields (etcd: Log lines). The output is valid JSON whatever bytes the fields hold, and
+// has only visible characters besides its own tabs and line ends.
 #ifndef METASTORE_SERVER_LOGGING_LOG_LINES_H_
 #define METASTORE_SERVER_LOGGING_LOG_LINES_H_
 

@@ -80,6 +80,21 @@ TEST_CASE("valid UTF-8 is unchanged, and invalid bytes are replaced one by one")
   CHECK(through("\xe2\x82z") == mark + mark + "z");
 }
 
+TEST_CASE("control characters and marks of direction are escaped in the message and in each field") {
+  // DEL, CSI, a right-to-left override, a line separator and a tag, which needs a surrogate pair.
+  const std::string name = std::string("a\x1b\x7f\xc2\x9b\xe2\x80") + "\xae\u2028\U000e0041z";
+  const std::string escaped = R"(a\u001b\u007f\u009b\u202e\u2028\udb40\udc41z)";
+  const LogLine line{.level = LogLevel::info, .message = "m", .fields = {{"user-name", name}}, .sentence = name};
+  CHECK(nlohmann::json::parse(line_of(line))["user-name"] == name);
+  for (const LogFormat format : {LogFormat::json, LogFormat::console}) {
+    std::string out;
+    append_log_line(out, moment, line, format);
+    CAPTURE(out);
+    CHECK(out.find(escaped) < out.find("user-name"));
+    CHECK(out.find(escaped, out.find("user-name")) != std::string::npos);
+  }
+}
+
 TEST_CASE("times are correct across leap years and centuries") {
   const auto ts = [](std::int64_t seconds) {
     const std::string line = line_of({LogLevel::info, "m", {}}, WallTime{seconds * 1'000'000'000});
