@@ -196,18 +196,24 @@ bool hides_data(const Configuration& configuration) {
   return files && (files.value()->exists(storage::identity_path) || files.value()->exists(storage::etcd_database));
 }
 
-void choose_data_directory(Flags& flags) {
-  if (flags.given.contains("data-dir")) return;
+Status<std::string> choose_data_directory(Flags& flags) {
+  if (flags.given.contains("data-dir")) return Done{};
   const DefaultDirectory directory = default_directory(flags.name);
+  const bool has_name = !flags.given.contains("cluster") || flags.given.contains("name");
+  if (directory.is_ambiguous && has_name && flags.engine != "memory") {
+    return "both " + directory.path + " and " + directory.passed_over +
+           " hold a member; choose one with --data-dir, or move the other one away";
+  }
   // The short form derives another name later, and its members share a working directory.
   const bool is_from_etcd =
       directory.path.ends_with(".etcd") && ::access((directory.path + "/member").c_str(), F_OK) == 0;
-  if (flags.given.contains("cluster") && !is_from_etcd) return;
+  if (flags.given.contains("cluster") && !is_from_etcd) return Done{};
   flags.data_dir = directory.path;
   flags.given.insert("data-dir");
-  if (directory.passed_over.empty() || flags.engine == "memory") return;
+  if (directory.passed_over.empty() || flags.engine == "memory") return Done{};
   flags.warnings.push_back(directory.passed_over + " is ignored: the data directory is " + directory.path +
                            ". Set --data-dir to choose");
+  return Done{};
 }
 
 /// One run of the member in this process. The fields end in reverse order: each outlives those that use it.
@@ -489,7 +495,7 @@ int run_program(int argc, char** argv) {
   auto flags = read_flags(arguments.value(), environment);
   if (flags && !flags.value().config_file.empty()) flags = read_config_file(flags.value());
   if (!flags) return leave(flags.error());
-  choose_data_directory(flags.value());
+  if (const auto chosen = choose_data_directory(flags.value()); !chosen) return leave(cli::failed(chosen.error()));
   const auto configuration = configure(flags.value(), usable_memory_bytes());
   if (!configuration) return leave(configuration.error());
   if (command.name.empty()) return serve(configuration.value(), environment);

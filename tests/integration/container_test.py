@@ -6,6 +6,7 @@ import json
 import os
 import re
 import resource
+import shutil
 import signal
 import socket
 import subprocess
@@ -217,6 +218,31 @@ class DefaultDirectory(Case):
         etcdctl(member.endpoint, "snapshot", "save", member.directory + "/backup")
         subprocess.check_output([METASTORE, "snapshot", "restore", "backup"], cwd=member.directory)
         self.assertTrue(Path(member.directory, "default.etcd/member").exists())
+
+    def test_a_member_in_each_default_directory_is_neither_chosen_nor_created(self):
+        def refusal(*command):
+            done = subprocess.run(command, cwd=member.directory, capture_output=True, text=True, timeout=60)
+            self.assertEqual(1, done.returncode)
+            return done.stderr
+
+        member = self.member(kind=WithoutDataDir).start()
+        self.http.put_all(["k"])
+        etcdctl(member.endpoint, "snapshot", "save", member.directory + "/backup")
+        member.terminate()
+        ours, etcds = Path(member.directory, "m1.metastore"), Path(member.directory, "m1.etcd")
+        restore = METASTORE, "snapshot", "restore", "backup", "--name=m1"
+        self.assertIn("rename m1.metastore", refusal(*restore, "--data-dir=m1.etcd/"))
+        ours.rename(etcds)
+        for command in restore, (*restore, f"--data-dir={ours}"), (METASTORE, "migrate", "--from=m1.etcd", "--name=m1"):
+            self.assertIn("m1.etcd holds a member", refusal(*command))
+        self.assertFalse(ours.exists())
+
+        shutil.copytree(etcds, ours)
+        for command in member.command(), (METASTORE, "preflight", "--name=m1"):
+            self.assertIn("both m1.metastore and m1.etcd hold a member; choose one with --data-dir", refusal(*command))
+        member.environment = {"ETCD_DATA_DIR": "m1.etcd"}
+        member.start()
+        self.assertEqual(["k"], self.http.keys("k"))
 
     def test_a_link_to_a_missing_disk_starts_no_member_beside_it(self):
         member = self.member(kind=WithoutDataDir)

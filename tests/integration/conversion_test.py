@@ -5,6 +5,7 @@ ETCD is a server, or a Go module with etcd's tools. swap_test.py has whole clust
 import hashlib
 import json
 import os
+import pwd
 import resource
 import shutil
 import subprocess
@@ -446,6 +447,25 @@ class Directories(unittest.TestCase):
         for path in closed.rglob("*"):
             owner = 0 if path.name == "saved.db" else 65532
             self.assertEqual((owner, owner), (path.stat().st_uid, path.stat().st_gid), path)
+
+    @unittest.skipUnless(os.geteuid() == 0, "it needs root")
+    def test_root_gives_a_restore_only_to_the_owner_of_the_directory_or_to_a_service(self):
+        server = self.written(METASTORE)
+        snapshot = Path(server.directory, "saved.db")
+        self.ctl(server, "snapshot", "save", str(snapshot))
+        # Debian's base system has both accounts. The shell of sync is neither nologin nor false.
+        person, service, unknown = pwd.getpwnam("sync").pw_uid, pwd.getpwnam("daemon").pw_uid, 65532
+        for owner, data_dir, expected in [
+                (person, "", 0), (person, "new", 0), (person, "{}/new/", 0), (person, "empty", person),
+                (service, "", 0), (service, "new/", service), (service, "{}/new", service), (service, "new/deep", 0),
+                (unknown, "new", 0), (unknown, "empty", unknown)]:
+            with self.subTest(owner=owner, data_dir=data_dir), temporary_directory() as folder:
+                Path(folder, "empty").mkdir()
+                self.succeeds("chown", "-R", f"{owner}:{owner}", folder)
+                done = run(METASTORE, "snapshot", "restore", snapshot, "--data-dir=" + data_dir.format(folder),
+                           cwd=folder)
+                self.assertIn("Its owner is root" if expected == 0 and "deep" not in data_dir else "Wrote", done.stdout)
+                self.assertEqual({expected}, {path.stat().st_uid for path in Path(folder).glob("**/member/**/*")})
 
     def test_a_stopped_member_gives_a_snapshot(self):
         server = self.written(METASTORE, "--backend-batch-interval=1h")

@@ -27,6 +27,7 @@ void find_system_authorities() {
   if (has_dynamic_loader) return;
   // These two sources are part of glibc. /etc/nsswitch.conf and openssl.cnf may name plugins.
   ASSERT(::__nss_configure_lookup("hosts", "files dns") == 0);
+  ASSERT(::__nss_configure_lookup("passwd", "files") == 0);
   ASSERT(::OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr) == 1);
   find_system_authorities();
 }

@@ -10,14 +10,14 @@
 
 namespace metastore::tools {
 
-/// While it exists, this thread creates files as the owner of a data directory. For a missing directory, that is the
-/// owner of the nearest parent.
+/// While it exists, this thread creates files as the owner of a data directory. A missing directory belongs to root,
+/// unless the operator has named it and a service account owns its parent. So no person gets the data by accident.
 class AsOwner {
  public:
   /// What root may still do where the owner may not, for example on a path through /var/lib/private.
   enum class Keeps { reading, reading_and_writing };
 
-  AsOwner(const std::string& data_dir, Keeps keeps);
+  AsOwner(const std::string& data_dir, Keeps keeps, bool is_named = true);
   ~AsOwner();
   AsOwner(const AsOwner&) = delete;
   AsOwner& operator=(const AsOwner&) = delete;

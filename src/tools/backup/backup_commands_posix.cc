@@ -74,7 +74,11 @@ StorageStatus check_empty(const server::Configuration& member) {
       return StorageError{flag + (" \"" + directory) + "\" not empty", "move it away, or choose another one"};
     }
   }
-  return Done{};
+  const std::string rival = server::rival_directory(member.data_dir);
+  if (rival.empty()) return Done{};
+  return StorageError{
+      rival + " holds a member, so a start without --data-dir could not choose between it and " + member.data_dir,
+      "rename " + rival + ", or give another --data-dir"};
 }
 
 bool is_within(const std::string& path, const std::string& directory) {
@@ -102,15 +106,17 @@ Printout summary_of(const backup::Database& database) {
   return summary;
 }
 
-Printed write_member(const backup::Database& database, const server::Configuration& configuration,
-                     ProgressLines& progress) {
+bool names_directory(const cli::Arguments& flags) { return flags.has("data-dir") && !flags.text("data-dir").empty(); }
+
+Printed write_member(const backup::Database& database, const cli::Arguments& flags,
+                     const server::Configuration& configuration, ProgressLines& progress) {
   const server::MemberOptions::NewCluster cluster = server::new_cluster_of(configuration);
   backup::RestoredMember restored{.metadata = {cluster.self, cluster.cluster}, .members = cluster.members};
   std::uint64_t random = 0;
   ASSERT(::getentropy(&random, sizeof random) == 0);
   restored.data_id = DataId(random);
   // The parent of a new --wal-dir may belong to root.
-  const AsOwner owner(configuration.data_dir, AsOwner::Keeps::reading_and_writing);
+  const AsOwner owner(configuration.data_dir, AsOwner::Keeps::reading_and_writing, names_directory(flags));
   const auto files = PosixFiles::open_exclusively(configuration.data_dir);
   if (!files) return files.error();
   // A member may have run here while the source was read.
@@ -136,7 +142,11 @@ Printed write_member(const backup::Database& database, const server::Configurati
     summary.json.number("owner_uid", written.st_uid);
     if (written.st_uid != ::geteuid()) {
       summary.text += "Its owner is the user with uid " + std::to_string(written.st_uid) +
-                      ", who owns the folder that it is in, and can now read all data.\n";
+                      ", who owned it or owns its parent, and can now read all data.\n";
+    } else if (struct stat parent{}; written.st_uid == 0 &&
+                                     ::stat(files.value()->full_path("..").c_str(), &parent) == 0 &&
+                                     parent.st_uid != 0) {
+      summary.text += "Its owner is root. If the member runs as another user, give it to that user with chown -R.\n";
     }
   }
   summary.json.string("data_dir", configuration.data_dir).string("name", configuration.member.config.name);
@@ -167,7 +177,7 @@ Printed run_restore(const cli::Arguments& flags, const server::Configuration& co
                                      " and marked compacted, so that watchers notice the restore; --bump-revision=0 "
                                      "keeps revision and history.");
   }
-  return write_member(database.value(), configuration, progress);
+  return write_member(database.value(), flags, configuration, progress);
 }
 
 Printed run_migrate(const cli::Arguments& flags, const server::Configuration& configuration, ProgressLines& progress) {
@@ -191,8 +201,8 @@ Printed run_migrate(const cli::Arguments& flags, const server::Configuration& co
   database.value().notes.push_back("The log ends at term " + std::to_string(end.value().term.value()) + ", index " +
                                    std::to_string(end.value().index.value()) +
                                    ". Of several members, take the one with the highest term, then the highest index.");
-  Printed printed =
-      flags.is_on("dry-run") ? summary_of(database.value()) : write_member(database.value(), configuration, progress);
+  Printed printed = flags.is_on("dry-run") ? summary_of(database.value())
+                                           : write_member(database.value(), flags, configuration, progress);
   if (printed) printed.value().json.number("term", end.value().term.value()).number("index", end.value().index.value());
   return printed;
 }
