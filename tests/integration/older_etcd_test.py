@@ -4,6 +4,7 @@ import re
 import select
 import subprocess
 import unittest
+from pathlib import Path
 
 from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import Cluster, InitSystem, Server, etcd_programs, etcdctl, free_ports, version_of
@@ -41,16 +42,28 @@ class OlderEtcd(unittest.TestCase):
         advice = re.search(r"POST this to (\S+) as root: (.*)", done.stderr)
         self.assertEqual(http.request("POST", *advice.groups(), token)[0], 200)
 
-    def test_preflight_refuses_the_layout_of_rke2_and_a_start_warns(self):
-        member = Server(etcd_programs(ETCD)[0])
-        member.data_directory += "/server/db/etcd/"
-        self.enterContext(member).terminate()
-        done = subprocess.run([METASTORE, "preflight", *member.command()[1:]], capture_output=True, text=True,
-                              check=False)
-        self.assertEqual(done.returncode, 1)
-        self.assertIn("RKE2", done.stderr)
-        member.binary = METASTORE
-        self.assertIn("RKE2", member.start().log())
+    def test_the_directory_of_an_installer_is_converted_only_at_another_path(self):
+        def refusal(*words):
+            done = subprocess.run([METASTORE, *words, *member.command()[1:]], capture_output=True, text=True,
+                                  check=False, timeout=60)
+            self.assertEqual(done.returncode, 1)
+            return done.stderr
+
+        for layout, installer in ("server/db/etcd/", "RKE2"), ("k0s/etcd", "k0s"), ("var/etcd/data/new.etcd", "Garden"):
+            member = Server(etcd_programs(ETCD)[0])
+            member.data_directory += "/" + layout
+            HttpClient(self, self.enterContext(member).endpoint).put_all(["k"])
+            member.terminate()
+            self.assertIn(installer, refusal("preflight"))
+            self.assertRegex(refusal(), installer + ".*To insist, move")
+            self.assertTrue(Path(member.data_directory, "member/snap/db").exists())
+
+        usual = Path(member.data_directory)
+        member.binary, member.data_directory = METASTORE, str(usual.rename(usual.with_name("moved")))
+        member.start().terminate()
+        member.data_directory = str(Path(member.data_directory).rename(usual))
+        self.assertIn("check the installer", member.start().log())
+        self.assertEqual(HttpClient(self, member.endpoint).keys("k"), ["k"])
 
     def test_a_swapped_member_is_ready_early_only_beside_a_quorum_of_etcd(self):
         def swap(member):

@@ -122,18 +122,25 @@ Result<backup::Conversion, std::string> convert_while_alive(const Configuration&
 }  // namespace
 
 Status<std::string> take_over(const Configuration& configuration, bool has_log_elsewhere, const TakeoverPorts& ports) {
-  if (const auto status = check_installer(configuration); !status)
-    ports.logger.log({{LogLevel::warn, "check the installer", {{"warning", status.error()}}}});
+  const Status<std::string> installer = check_installer(configuration);
   if (backup::is_swap_unfinished(ports.files)) {
     if (const auto status = backup::finish_swap(ports.files); !status) return status.error().message();
     ports.logger.log(
         {{LogLevel::info, "finished an interrupted swap of files; former files end in .etcd-N or the like", {}}});
   }
   if (!backup::belongs_to_etcd(ports.files)) {
+    // A refusal would save nothing here, and the operator may have insisted.
+    if (!installer) ports.logger.log({{LogLevel::warn, "check the installer", {{"warning", installer.error()}}}});
     const auto status = backup::check_log_is_ours(ports.files);
     return status ? Status<std::string>(Done{}) : status.error().message();
   }
   const std::string refusal = "cannot convert etcd's data directory " + configuration.data_dir + ": ";
+  if (!installer) {
+    return refusal + installer.error() +
+           ". Nothing was changed, so start etcd again. To insist, move the directory's contents to another path, and "
+           "start with that path as --data-dir, or make a new cluster with 'metastore migrate --from " +
+           configuration.data_dir + "'";
+  }
   if (const auto status = check_layout(configuration, ports.files, has_log_elsewhere); !status)
     return refusal + status.error();
   const Instant began = ports.loop.now();
