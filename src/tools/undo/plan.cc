@@ -31,6 +31,12 @@ std::uint64_t UndoPlan::writes() const {
   return static_cast<std::uint64_t>(std::ranges::count(differences, Verdict::write, &Difference::verdict));
 }
 
+bool UndoPlan::revives() const {
+  return std::ranges::any_of(differences, [](const Difference& one) {
+    return one.verdict == Verdict::write && one.change == Change::deleted;
+  });
+}
+
 void UndoPlan::skip_deleted(const Changes& changes, Revisions among) {
   for (Difference& one : differences) {
     if (one.change == Change::deleted && changes.has_deletion(one.key, among)) one.verdict = Verdict::skip_later;

@@ -63,6 +63,8 @@ struct UndoPlan {
   std::uint64_t equal_keys = 0;
 
   std::uint64_t writes() const;
+  /// Whether it writes a key that is missing. No condition of a write can tell when such a key was last deleted.
+  bool revives() const;
   /// Takes back the plan for the missing keys that `changes` has deleted in these revisions.
   void skip_deleted(const Changes& changes, Revisions among);
 };

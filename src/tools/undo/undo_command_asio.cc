@@ -22,6 +22,14 @@
 namespace metastore::tools::undo {
 namespace {
 
+/// How often a writing undo looks for new deletions. A search can wait a fifth of this for the watch's progress.
+constexpr Duration deletion_search_period = Duration::seconds(1);
+constexpr const char* unknown_deletions_flag = "--ignore-unknown-deletions";
+
+std::string compacted_text(Revisions gap) {
+  return "revisions " + number_text(gap.first) + " to " + number_text(gap.last) + " are compacted";
+}
+
 /// One run of the command.
 class Undo {
  public:
@@ -294,11 +302,30 @@ class Undo {
     plan_.skip_deleted(later, since);
     const std::optional<Revisions> compacted = later.unknown(since);
     if (compacted) plan_.skip_deleted(changes_, *compacted);
-    if (const std::optional<Revisions> gap = compacted ? changes_.unknown(*compacted) : std::nullopt) {
-      warnings_.push_back({"The revisions " + number_text(gap->first) + " to " + number_text(gap->last) +
-                           " are compacted. Keys that were deleted then come back too."});
+    searched_ = since.last;
+    const std::optional<Revisions> gap = compacted ? changes_.unknown(*compacted) : std::nullopt;
+    if (gap && plan_.revives()) {
+      warnings_.push_back({"The " + compacted_text(*gap) +
+                               ", so keys that were deleted then would come back too. An archive that has these "
+                               "revisions prevents that: give it to --from-archive.",
+                           {},
+                           command_.ignores_unknown_deletions ? "" : unknown_deletions_flag});
     }
     return Done{};
+  }
+
+  /// The same for deletions since the last search, because the preview and the writes can take long.
+  Step skip_new_deletions(PlanWriter& writer) {
+    const Answer<Revision> now = current_revision();
+    if (!now) return now.error();
+    const Revisions since{searched_.next(), now.value()};
+    Changes later(std::exchange(searched_, since.last));
+    if (Step read = cluster_.read_changes(selection_, since.last, progress_, later); !read) return read;
+    writer.skip_deleted(later, since);
+    const std::optional<Revisions> gap = later.unknown(since);
+    if (!gap || command_.ignores_unknown_deletions) return Done{};
+    return "the " + compacted_text(*gap) + ", and may have deleted keys again; to write the rest, give " +
+           unknown_deletions_flag;
   }
 
   /// Objects must not come back into a namespace that stays missing or terminating.
@@ -329,7 +356,13 @@ class Undo {
 
   Step write_all(PlanWriter& writer) {
     storage::ProgressMeter progress(&progress_, "writing keys", plan_.writes());
+    Instant searches_at = plan_.revives() ? cluster_.now() : Instant::never();
     while (!writer.next().empty()) {
+      if (cluster_.now() >= searches_at) {
+        if (Step searched = skip_new_deletions(writer); !searched) return searched;
+        searches_at = cluster_.now() + deletion_search_period;
+        if (writer.next().empty()) break;
+      }
       std::vector<Write> writes;
       for (const Difference* one : writer.next()) {
         Answer<Write> write = write_of(*one);
@@ -432,6 +465,7 @@ class Undo {
   std::optional<Revision> until_;  ///< None: `now_`.
   Revision now_;
   Revision archived_;  ///< The changes after it come from the store's history.
+  Revision searched_;  ///< The deletions up to it are known.
   KeySource source_;
   Changes changes_{Revision()};
   UndoPlan plan_;

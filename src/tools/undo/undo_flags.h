@@ -30,6 +30,7 @@ struct UndoCommand {
   bool writes_json = false;
   bool ignores_controller_manager = false;
   bool ignores_encryption_keys = false;
+  bool ignores_unknown_deletions = false;
   std::size_t txn_ops_max = 0;
   std::size_t rows = 0;  ///< Of each list.
 

@@ -40,6 +40,23 @@ void PlanWriter::on_window(const std::vector<bool>& are_written) {
   size_ = 1;
 }
 
+void PlanWriter::skip_deleted(const Changes& changes, Revisions among) {
+  const std::size_t first = done_;
+  std::vector<const Difference*> left;
+  for (std::size_t i = first; i < writes_.size(); ++i) {
+    const Difference* one = writes_[i];
+    if (one->change != Change::deleted || !changes.has_deletion(one->key, among)) {
+      left.push_back(one);
+    } else {
+      unwritten_.push_back({one->key, "it was deleted again meanwhile"});
+      ++done_;
+    }
+  }
+  if (done_ == first) return;
+  std::copy_n(left.begin(), left.size(), writes_.begin() + static_cast<std::ptrdiff_t>(done_));
+  size_ = std::min<std::size_t>(left.size(), 1);
+}
+
 void PlanWriter::advance() {
   // The size grows slowly after a refusal, because the next keys are likely to be refused too.
   const std::size_t ops_max = done_ + size_ == 0 ? size_max_ : std::min(size_max_, 2 * size_);

@@ -37,6 +37,8 @@ class PlanWriter {
   void on_refused(const std::string& reason);
   /// Takes the result of each write of the window. The first one that is not written then goes alone, which tells why.
   void on_window(const std::vector<bool>& are_written);
+  /// Gives up the remaining writes of missing keys that `changes` has deleted in these revisions.
+  void skip_deleted(const Changes& changes, Revisions among);
 
   std::size_t written() const { return done_ - unwritten_.size(); }
   const std::vector<Unwritten>& unwritten() const { return unwritten_; }

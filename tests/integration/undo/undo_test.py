@@ -238,7 +238,7 @@ class Undo(unittest.TestCase):
         self.assertRegex(out, f"(?s)may not read /registry/secrets/ .*may not read {LEASE}.*Wrote 1 of")
         self.assertIn("reads all of /registry/", self.undo("--namespace=team", f"--user=ann:{PASSWORD}", status=1))
 
-    def test_compactions_stop_neither_a_preview_nor_its_flags(self):
+    def test_compactions_stop_no_preview_but_a_write_that_could_revive_a_later_deletion(self):
         self.start()
         for batch in range(20):
             self.http.put_all([f"app/{batch}/{number}" for number in range(100)])
@@ -248,7 +248,37 @@ class Undo(unittest.TestCase):
             flags += printed_flags(self.undo(*flags))
         self.put("other")
         self.compact()
-        self.assertRegex(self.undo(*flags), "(?s)come back too.*Wrote 100 of 100 keys")
+        before = self.state()
+        self.assertIn("or give --ignore-unknown-deletions", self.undo(*flags, status=1))
+        self.assertEqual(self.state(), before)
+        self.assertRegex(self.undo(*flags, "--ignore-unknown-deletions"), "(?s)come back too.*Wrote 100 of 100 keys")
+
+    def test_unknown_deletions_do_not_stop_an_undo_that_revives_nothing(self):
+        self.start()
+        self.put("app/a", "before")
+        snapshot = self.snapshot()
+        until = self.put("app/a", "after")
+        self.put("other")
+        self.compact()
+        self.undo("--prefix=app/", f"--from-snapshot={snapshot}", f"--until={until}", "--revert-changed", "--apply")
+        self.assertEqual(self.state()[b"app/a"], b"before")
+
+    def test_a_key_that_is_deleted_again_after_the_preview_stays_deleted(self):
+        for compacts in False, True:
+            self.start()
+            keys, flags = self.delete_keys(600, 500)
+            with self.launch(*flags, "--rows=0") as process:
+                # The preview exceeds the pipe's buffer, so the first write waits until it is read.
+                process.stdout.readline()
+                for key in keys[0], keys[400]:
+                    self.put(key)
+                    self.delete(key)
+                if compacts:
+                    self.compact()
+                out = process.stdout.read()
+            self.assertEqual(process.returncode, 1)
+            self.assertIn("give --ignore-unknown-deletions" if compacts else "was deleted again meanwhile", out)
+            self.assertEqual(self.http.keys("app/"), [] if compacts else keys[1:400] + keys[401:])
 
     def test_the_archive_has_the_start_and_the_time_of_a_deletion_and_the_later_ones(self):
         self.start("--archive-dir=archive")
