@@ -87,6 +87,41 @@ class Save(unittest.TestCase):
                 fcntl.flock(lock, fcntl.LOCK_EX)
                 self.assertIn("another process", self.save(empty, "--keep=1", status=1))
 
+    def test_the_last_file_outlasts_an_empty_cluster_that_passes_its_revision_between_two_runs(self):
+        def save_after(puts, value):
+            for _ in range(puts):
+                HttpClient(self, member.endpoint).put_all(["k"], value)
+            return self.save(member, "--keep=1")["file"]
+
+        protected = set()
+        with Server(METASTORE) as member:
+            save_after(2, "first")
+            etcdctl(member.endpoint, "compact", "3")
+            last = save_after(1, "first")
+            self.assertEqual(self.names(), {last})
+            # The first new cluster has the same id. The second has another id, but the same changes.
+            for puts, flags in (20, []), (40, ["--initial-cluster-token=other"]):
+                protected |= {last, last + ".keep"}
+                member.terminate()
+                shutil.rmtree(member.data_directory)
+                member.arguments += flags
+                member.start()
+                save_after(puts, "new")
+                last = save_after(1, "new")
+                self.assertEqual(self.names(), protected | {last})
+
+    def test_a_doubtful_file_does_not_replace_a_good_one(self):
+        with Server(METASTORE) as member:
+            self.save(member)
+            good = (self.folder / "b.db").read_bytes()
+            http = HttpClient(self, member.endpoint)
+            http.put_all(["k"])
+            http.call("maintenance/alarm", action="ACTIVATE", memberID=1, alarm="CORRUPT")
+            for number in 1, 2:
+                self.assertIn(f"kept as b.db.former-{number}", self.save(member, warns=True))
+        self.assertEqual((self.folder / "b.db.former-1").read_bytes(), good)
+        self.assertEqual(self.snapshot("status", "b.db")["revision"], 2)
+
     def test_a_member_without_a_quorum_is_passed_over(self):
         with Cluster(METASTORE, 2) as cluster, Server(METASTORE) as serving:
             stale, lost = cluster.members

@@ -27,6 +27,9 @@ class BackupSeries {
   /// day, so this also marks the last of them.
   port::StorageStatus admit(Revision revision, const std::string& endpoint) const;
   port::StorageStatus mark_last() const;
+  /// An empty cluster can also pass that revision between two runs. So this marks the last earlier file if the file
+  /// `name` is of another cluster. Returns the name of the file that it has marked, or "".
+  port::StorageResult<std::string> mark_last_unless_continued(const std::string& name) const;
   /// Leaves `count` of the earlier files without a mark.
   port::StorageStatus prune_to(std::uint64_t count);
   /// Renames the unfinished file, and returns its name. A doubtful file gets a name outside of the series, so that no

@@ -50,6 +50,7 @@ class Save {
     for (const auto& [endpoint, error] : source_.damage()) {
       if (printed) exit.to_stderr += "metastore: warning: " + endpoint + " was passed over: " + error + "\n";
     }
+    if (!protection_.empty()) exit.to_stderr += "metastore: warning: " + protection_ + "\n";
     if (doubt.empty()) return exit;
     if (kept_ == 0) {
       if (printed) exit.to_stderr += "metastore: warning: " + doubt + ", so the file may have wrong data\n";
@@ -90,9 +91,7 @@ class Save {
         return status.error().followed_by(". Then: " + marked.error().message());
     }
     if (status && kept_ > 0 && files_.exists(loss_mark_)) status = files_.remove(loss_mark_);
-    if (status)
-      status =
-          kept_ > 0 ? add(unfinished.value(), revision) : rename_durably(files_, unfinished.value(), path_.filename());
+    if (status) status = kept_ > 0 ? add(unfinished.value(), revision) : replace(unfinished.value());
     if (!status) return status.error();
     Printout report{"The file has revision " + std::to_string(revision.value()) + ".\nSnapshot saved at " +
                     path_.string() + "\n"};
@@ -100,8 +99,28 @@ class Save {
     return report;
   }
 
+  /// A doubtful file must not cost the last good one.
+  port::StorageStatus replace(const std::string& unfinished) {
+    const std::string name = path_.filename();
+    if (!source_.doubt().empty() && files_.exists(name)) {
+      std::string former;
+      for (int number = 1; former.empty() || files_.exists(former); ++number)
+        former = name + ".former-" + std::to_string(number);
+      if (const port::StorageStatus kept = files_.rename(name, former); !kept) return kept;
+      protection_ = "the former file is kept as " + former;
+    }
+    return rename_durably(files_, unfinished, name);
+  }
+
   port::StorageStatus add(const std::string& unfinished, Revision revision) {
     const bool is_doubtful = !source_.doubt().empty();
+    // The mark comes first. Once the new file has its name, the next run compares with it.
+    const auto marked = series_.mark_last_unless_continued(unfinished);
+    if (!marked) return marked.error();
+    if (!marked.value().empty()) {
+      protection_ = "the cluster was restored or has lost its data since " + marked.value() +
+                    ", so that file is marked with .keep; remove both when you no longer need it";
+    }
     const auto name = series_.add(unfinished, revision, wall_clock(), is_doubtful);
     if (!name) return name.error();
     path_.replace_filename(name.value());
@@ -114,6 +133,7 @@ class Save {
   std::filesystem::path path_;
   const std::string loss_mark_ = path_.filename().string() + ".vanished";
   const std::uint64_t kept_;
+  std::string protection_;  ///< Which earlier file this run has protected, as a clause.
   BackupSeries series_{files_, path_.stem(), path_.extension()};  ///< Empty without --keep.
   BackupSource source_{client_, [this](Revision revision) { return prepare(revision); }};
 };
