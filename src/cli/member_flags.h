@@ -232,7 +232,7 @@
     "Maximum size of this member's archive, such as 50GiB. The default is half of the room on its disk.")            \
   X(text, trace_dir, "trace-dir", "DIR", "",                                                                         \
     "Directory of the flight recorder; the default is member/trace in --data-dir, or none with --engine=memory.")    \
-  X(period, trace_retention, "trace-retention", "DURATION", "0s",                                                    \
+  X(period, trace_retention, "trace-retention", "DURATION", "168h",                                                  \
     "Remove what the flight recorder has recorded longer ago than this; 0 leaves only --trace-size as the limit.")   \
   X(size, trace_size, "trace-size", "SIZE", "512MiB",                                                                \
     "Size of the flight recorder's trace; 0 turns it off. The default grows to 1/20 of the disk, up to 8GiB.")       \

@@ -11,20 +11,32 @@ constexpr std::uint64_t memory_bytes_an_erase = 341;
 /// How often the engine's progress is checked.
 constexpr Duration erase_poll_interval = Duration::milliseconds(10);
 
-/// When a copy of so many bytes counts as slow. The client of a Defragment has less patience.
-Duration copy_time_max(std::uint64_t bytes, bool is_awaited) {
-  const Duration hurried = Duration::seconds(1) + Duration::milliseconds(static_cast<std::int64_t>(bytes / 100'000));
-  return is_awaited ? hurried : hurried * 10;
+/// When the removal of so many bytes counts as slow. The client of a Defragment waits for it.
+Duration purge_time_max(std::uint64_t bytes) {
+  return Duration::seconds(1) + Duration::milliseconds(static_cast<std::int64_t>(bytes / 100'000));
 }
+
+Duration copy_time_max(std::uint64_t bytes) { return purge_time_max(bytes) * 10; }
 
 }  // namespace
 
 void Bases::take(Effects& effects) {
   if (!effects.checkpoint.has_value()) return;
   erases_.take(*effects.checkpoint, replica_.store());
-  if (std::exchange(effects.defragment, false)) defragments_after_ = replica_.store().freed_revision();
   // By then, the checkpoint is in the worker's queue.
-  if (erases_.count() > 0 || defragments_after_) ports_.loop.run_soon(*this);
+  if (erases_.count() > 0) ports_.loop.run_soon(*this);
+}
+
+void Bases::defragment() {
+  attempt_.reset();
+  ++purges_;
+  defragments_by_ = ports_.loop.now() + purge_time_max(ring_bytes_);
+  ports_.loop.run_soon(*this);
+}
+
+void Bases::on_purged() {
+  --purges_;
+  ports_.loop.run_soon(*this);
 }
 
 void Bases::on_replaced() {
@@ -41,10 +53,19 @@ void Bases::on_ring(std::uint64_t bytes, std::uint64_t bytes_max) {
 
 void Bases::run() {
   if (copy_) continue_copy();
-  if (attempt_) return;
-  pass_erases();
-  if (!defragments_after_ || (erases_.count() > 0 && erases_.oldest() <= *defragments_after_)) return;
-  defragments_after_.reset();
+  if (!attempt_) pass_erases();
+  if (defragments_by_) defragment_if_purged();
+}
+
+void Bases::defragment_if_purged() {
+  // A copy that was given up still has its file.
+  if (purges_ > 0 || (copy_ && !attempt_)) {
+    const Instant now = ports_.loop.now();
+    if (now < *defragments_by_) return ports_.loop.run_at(*this, now + erase_poll_interval);
+    ports_.log.log(
+        {{LogLevel::warn, "the purge of the trace ends later", {{"reason", std::string("the disk is too slow")}}}});
+  }
+  defragments_by_.reset();
   ports_.checkpointer->upkeep().defragment(ring_bytes_);
 }
 
@@ -53,7 +74,7 @@ void Bases::pass_erases() {
   while (erases_.count() > 0) {
     if (reach_.due(erases_.oldest(), ring_bytes_max_)) return begin_copy_if_due();
     // They take less memory here. But the archive's hold and a Defragment must see all of them.
-    if (upkeep.waiting_bytes() > replica_.memory().reserve() / 4 && !upkeep.holds_erases() && !defragments_after_)
+    if (upkeep.waiting_bytes() > replica_.memory().reserve() / 4 && !upkeep.holds_erases() && !defragments_by_)
       return ports_.loop.run_at(*this, ports_.loop.now() + erase_poll_interval);
     reach_.on_erased(erases_.oldest());
     upkeep.erase(erases_.pop().view());
@@ -64,7 +85,7 @@ std::uint64_t Bases::erases_max() const { return replica_.memory().limit_bytes()
 
 void Bases::begin_copy_if_due() {
   const std::uint64_t bytes_max = std::min(replica_.store().encoded_bytes() / 2, ring_bytes_max_);
-  if (erases_.record_bytes() < bytes_max && erases_.count() < erases_max() && !defragments_after_) return;
+  if (erases_.record_bytes() < bytes_max && erases_.count() < erases_max()) return;
   const Reach::Due due = *reach_.due(erases_.newest(), ring_bytes_max_);
   attempt_ = {erases_.newest(), ports_.loop.now(), due.last->head.store_bytes};
   ports_.loop.run_soon(*this);
@@ -87,7 +108,7 @@ void Bases::continue_copy() {
   }
   const Instant now = ports_.loop.now();
   // One compaction may pass the bound on memory, because its records have just freed much more.
-  if (attempt_ && (now >= attempt_->began + copy_time_max(attempt_->bytes, defragments_after_.has_value()) ||
+  if (attempt_ && (now >= attempt_->began + copy_time_max(attempt_->bytes) ||
                    (erases_.newest() > attempt_->compacted && erases_.count() > 2 * erases_max())))
     end_attempt("the disk is too slow");
   if (attempt_) ports_.loop.run_at(*this, now + erase_poll_interval);
@@ -97,7 +118,7 @@ void Bases::continue_copy() {
   if (ports_.checkpointer->upkeep().waiting_bytes() > 0) return;
   const Limits& limits = replica_.config().limits;
   const Instant rested = copy_->idle_since() + Duration::microseconds(static_cast<std::int64_t>(limits.upkeep_rest_us));
-  if (now >= rested || defragments_after_) return copy_->copy_slice(limits.upkeep_slice_bytes);
+  if (now >= rested) return copy_->copy_slice(limits.upkeep_slice_bytes);
   ports_.loop.run_at(*this, std::min(rested, now + erase_poll_interval));
 }
 

@@ -2,10 +2,11 @@
 // their order: an old version without its tombstone would bring a deleted key back.
 //
 // 1. Erases that no due anchor needs go to the engine at once.
-// 2. The others wait until they reach half the store or their bound on memory, or until a Defragment. So a large store
-//    with few changes is rarely copied.
+// 2. The others wait until they reach half the store or their bound on memory. So a large store with few changes is
+//    rarely copied.
 // 3. Then one base is copied for all due anchors, and the erases go on. If the copy is slow, fails or does not fit, or
 //    under NOSPACE, they go on without it, and the trace loses reach.
+// 4. A Defragment purges the due anchors, so all erases go on without a base. The rewrite of the file follows them.
 #ifndef METASTORE_RECORDER_BASES_H_
 #define METASTORE_RECORDER_BASES_H_
 
@@ -24,8 +25,13 @@ class Bases final : private port::Task {
       : replica_(replica), ports_(ports), ring_(ring), reach_(reach), ring_bytes_max_(ring_bytes_max) {}
   ~Bases() { ports_.loop.cancel(*this); }
 
-  /// Takes the erases out of a turn's effects, and the defragmentation that must follow them.
+  /// Takes the erases out of a turn's effects.
   void take(Effects& effects);
+  /// Passes all erases, and defragments after on_purged(), or without it if the disk is slow. Requires: no anchor is
+  /// due.
+  void defragment();
+  void on_purged();
+  bool is_defragmenting() const { return defragments_by_ || ports_.checkpointer->upkeep().is_defragmenting(); }
   /// A snapshot replaces the store and the engine's file.
   void on_replaced();
   /// The ring has this size now, and may have removed a due anchor.
@@ -43,6 +49,7 @@ class Bases final : private port::Task {
 
   void run() override;
   void pass_erases();
+  void defragment_if_purged();
   std::uint64_t erases_max() const;
   void begin_copy_if_due();
   void continue_copy();
@@ -57,8 +64,9 @@ class Bases final : private port::Task {
   std::uint64_t ring_bytes_ = 0;
   WaitingErases erases_;
   std::optional<Attempt> attempt_;
-  std::optional<BaseCopy> copy_;               ///< It outlasts a failed attempt until its file is removed.
-  std::optional<Revision> defragments_after_;  ///< The erases up to this compaction.
+  std::optional<BaseCopy> copy_;           ///< It outlasts a failed attempt until its file is removed.
+  std::optional<Instant> defragments_by_;  ///< The defragmentation waits for the purges until then.
+  int purges_ = 0;                         ///< That the ring has not finished.
 };
 
 }  // namespace metastore::recorder

@@ -89,6 +89,14 @@ std::uint64_t Reach::last_loadable() const {
   return 0;
 }
 
+std::uint64_t Reach::last_before(Revision compacted) const {
+  std::uint64_t last = 0;
+  for (const File& file : files_) {
+    if (file.head.compacted < compacted) last = file.number;
+  }
+  return last;
+}
+
 std::uint64_t Reach::first_retained(Instant now) const {
   const auto found = std::ranges::find_if(files_, [&](const File& file) { return now < file.began + retention_; });
   return found == files_.end() ? UINT64_MAX : found->number;

@@ -56,6 +56,8 @@ class Reach {
   std::uint64_t first_retained(Instant now) const;
   /// The newest file from which a replay can begin, without the one that is being written. 0 if none.
   std::uint64_t last_loadable() const;
+  /// The newest file whose anchor has records that this compaction frees. 0 if none.
+  std::uint64_t last_before(Revision compacted) const;
   /// When the oldest file leaves the retention.
   Instant expires_at() const { return files_.empty() ? Instant::never() : files_.front().began + retention_; }
   Duration replayable() const { return replayable_; }

@@ -51,6 +51,7 @@ port::StorageStatus Recorder::start() {
     const std::int64_t age = ports_.loop.wall_now().unix_nanoseconds - file.head.wall_now.unix_nanoseconds;
     reach_.add({number_, file.head, now - std::max(Duration::nanoseconds(age), Duration()), records, true});
   }
+  last_engine_link_ = ring_.last_engine_link();
   take_anchor(now);
   ports_.loop.run_soon(expiry_);
   return Done{};
@@ -62,9 +63,15 @@ void Recorder::end_turn(Effects& effects) {
   ++turns_;
   if (is_recording_) record(inputs, effects);
   count_reach();
-  if (!replica_.config().has_engine) return stop_if_full();
+  if (const Revision compacted = replica_.store().compact_revision(); std::exchange(compacted_, compacted) != compacted)
+    compacted_at_ = replica_.raft().last_index();
+  if (!replica_.config().has_engine) return effects.defragment ? purge(now) : stop_if_full();
   if (effects.checkpoint) is_compacting_ = effects.checkpoint->erases_bytes > 0;
   bases_.take(effects);
+  if (std::exchange(effects.defragment, false)) {
+    purge(now);
+    bases_.defragment();
+  }
   follow_snapshots(effects);
   if (!wants_anchor(now)) return;
   if (bytes_max_ == 0) {
@@ -100,13 +107,40 @@ void Recorder::count_reach() {
 void Recorder::follow_snapshots(const Effects& effects) {
   for (const ImageStep& step : effects.image_steps) {
     // Not only when it is installed, because the next start may do that.
-    if (step.kind == ImageStep::Kind::last_rows)
-      ports_.checkpointer->jobs().worker.submit(engine_links_.emplace_back(*this, number_));
+    if (step.kind == ImageStep::Kind::last_rows) link_engine();
     if (step.kind != ImageStep::Kind::install) continue;
     bases_.on_replaced();
     reach_.on_saved({});
     is_store_replaced_ = true;
   }
+}
+
+void Recorder::link_engine() {
+  // A link would keep the free pages that the defragmentation is about to remove.
+  if (bases_.is_defragmenting() && compacted_at_ != LogIndex()) return reach_.on_erased(Revision(INT64_MAX));
+  last_engine_link_ = number_;
+  ports_.checkpointer->jobs().worker.submit(engine_links_.emplace_back(*this, number_));
+}
+
+void Recorder::purge(Instant now) {
+  // The free pages of a linked engine's file may have records of any age.
+  const std::uint64_t last =
+      compacted_at_ == LogIndex() ? 0 : std::max(reach_.last_before(compacted_), last_engine_link_);
+  const bool has_engine = replica_.config().has_engine;
+  // The new file comes first, so that a reader that follows the ring never finds it empty.
+  if (has_engine && is_recording_ && replica_.can_be_saved()) take_anchor(now);
+  if (last == number_) {
+    run();
+    has_engine ? drop("a Defragment call has purged the trace", Duration())
+               : stop("a Defragment call has purged the trace, and --engine=memory is recorded only from its start");
+  }
+  reach_.on_removed_before(last + 1);
+  count_reach();
+  submit({}, {}, compacted_at_);
+}
+
+bool Recorder::can_release_purged() const {
+  return first_entry_ <= purged_until_ && replica_.raft().compacted_index() >= purged_until_;
 }
 
 void Recorder::expire() {
@@ -122,10 +156,12 @@ void Recorder::expire() {
 void Recorder::stop_if_full() {
   if (!is_recording_ || file_bytes_ + writer_.block_bytes() + anchor_bytes_ < bytes_max_) return;
   flush("full");
+  stop("--engine=memory is recorded only until --trace-size is reached");
+}
+
+void Recorder::stop(std::string reason) {
   is_recording_ = false;
-  ports_.log.log({{LogLevel::warn,
-                   "the flight recorder stops",
-                   {{"reason", std::string("--engine=memory is recorded only until --trace-size is reached")}}}});
+  ports_.log.log({{LogLevel::warn, "the flight recorder stops", {{"reason", std::move(reason)}}}});
 }
 
 bool Recorder::wants_anchor(Instant now) const {
@@ -136,7 +172,7 @@ bool Recorder::wants_anchor(Instant now) const {
   if (is_compacting_) full_bytes /= 2;
   // A store from a snapshot needs its own base, because its values are not in the log.
   return file_bytes_ >= full_bytes + anchor_bytes_ || now >= anchored_at_ + retention_ / ring_files ||
-         ring_needs_anchor_ || is_store_replaced_ || !reach_.contains(number_);
+         ring_needs_anchor_ || is_store_replaced_ || !reach_.contains(number_) || can_release_purged();
 }
 
 void Recorder::take_anchor(Instant now) {
@@ -154,6 +190,7 @@ void Recorder::take_anchor(Instant now) {
   const auto records = head.revision > Revision(1) ? Reach::Records::in_engine : Reach::Records::saved;
   reach_.add({++number_, head, now, records, std::exchange(is_store_replaced_, false)});
   anchored_at_ = recorded_until_ = now;
+  first_entry_ = head.first_entry;
   ring_needs_anchor_ = false;
   anchor_bytes_ = anchor.size();
   counts_.anchors_took = counts_.anchors_took + (ports_.loop.now() - began);
@@ -191,11 +228,12 @@ void Recorder::write(Block block, std::optional<TraceHead> head) {
   submit(std::move(block), std::move(head));
 }
 
-void Recorder::submit(Block block, std::optional<TraceHead> head) {
+void Recorder::submit(Block block, std::optional<TraceHead> head, std::optional<LogIndex> purged) {
   unwritten_bytes_ += block.size();
   Write& job = writes_.emplace_back(*this, std::move(block));
   job.head = std::move(head);
   job.number = number_;
+  job.purged = purged;
   job.wanted = {reach_.first_loadable(), reach_.first_retained(ports_.loop.now()), reach_.last_loadable()};
   if (has_worker_) ports_.worker.submit(job);
 }
@@ -204,10 +242,11 @@ void Recorder::Write::run() {
   Ring& ring = owner.ring_;
   if (head.has_value()) written = ring.begin_file(number, *head);
   if (written && block.size() > 0) written = ring.append(block);
-  kept_up = ring.keep_up(!block.payloads.empty(), wanted);
+  kept_up = purged ? ring.purge(*purged, wanted) : ring.keep_up(!block.payloads.empty(), wanted);
   bytes_max = ring.bytes_max();
   ring_bytes = ring.own_bytes();
   needs_anchor = ring.needs_anchor();
+  purged_until = ring.purged_until();
   oldest_number = ring.files().empty() ? number + 1 : ring.files().front().number;
   has_run = true;
 }
@@ -215,7 +254,12 @@ void Recorder::Write::run() {
 void Recorder::on_written() {
   const Write& job = writes_.front();
   if (!job.written) drop(job.written.error().message(), failure_pause);
-  warn(job.kept_up);
+  if (!job.purged) {
+    warn(job.kept_up);
+  } else if (!job.kept_up) {
+    ports_.log.log({{LogLevel::error, "failed to purge the trace", {{"error", job.kept_up.error().message()}}}});
+  }
+  purged_until_ = job.purged_until;
   ring_needs_anchor_ = job.needs_anchor && job.number == number_;
   resize(job.bytes_max);
   const bool had_any = reach_.first_loadable() != UINT64_MAX;
@@ -228,8 +272,9 @@ void Recorder::on_written() {
     ports_.log.log({{LogLevel::warn, "the trace has nothing to replay", {{"reason", reason}}}});
   }
   count_reach();
-  if (is_recording_ && !is_reachable_) ports_.loop.run_soon(expiry_);
+  if (is_recording_ && (!is_reachable_ || can_release_purged())) ports_.loop.run_soon(expiry_);
   bases_.on_ring(job.ring_bytes, bytes_max_);
+  if (job.purged && replica_.config().has_engine) bases_.on_purged();
   unwritten_bytes_ -= job.block.size();
   writes_.pop_front();
 }

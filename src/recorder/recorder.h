@@ -3,6 +3,9 @@
 // begins again at a later anchor. If the disk runs short, it shrinks and at last stops, so that the member can go on.
 // A member without an engine has no records for a second anchor. It is recorded from its start until the size is
 // reached.
+//
+// A Defragment call purges the ring, because it is etcd's way to get deleted values off the disk. A new file begins,
+// and the files with data from before the last compaction leave, with their bases and links (ring.h).
 #ifndef METASTORE_RECORDER_RECORDER_H_
 #define METASTORE_RECORDER_RECORDER_H_
 
@@ -40,6 +43,7 @@ class Recorder final : public port::Recorder, private port::Task {
     const Block block;
     std::optional<TraceHead> head;  ///< The block is the anchor of the file `number`.
     std::uint64_t number = 0;
+    std::optional<LogIndex> purged;  ///< The job purges the entries up to this one.
     Ring::Wanted wanted;
     bool has_run = false;
     port::StorageStatus written = Done{};
@@ -48,6 +52,7 @@ class Recorder final : public port::Recorder, private port::Task {
     std::uint64_t bytes_max = 0;
     std::uint64_t ring_bytes = 0;
     bool needs_anchor = false;
+    LogIndex purged_until;
   };
   /// Keeps the engine's file for the anchors up to `number`, before a snapshot replaces it.
   struct EngineLink final : port::Job {
@@ -70,17 +75,23 @@ class Recorder final : public port::Recorder, private port::Task {
   void run() override;
   void record(std::span<const Input> inputs, const Effects& effects);
   void follow_snapshots(const Effects& effects);
+  void link_engine();
+  void purge(Instant now);
+  /// Whether the newest file holds a purged segment, and a new anchor would not.
+  bool can_release_purged() const;
   void count_reach();
   void expire();
   void stop_if_full();
   bool wants_anchor(Instant now) const;
   void take_anchor(Instant now);
   void write(Block block, std::optional<TraceHead> head = {});
-  void submit(Block block, std::optional<TraceHead> head);
+  void submit(Block block, std::optional<TraceHead> head, std::optional<LogIndex> purged = {});
   /// Lets the ring look at the disk and at the retention.
   void poll_ring() { submit({}, {}); }
   void on_written();
   void resize(std::uint64_t bytes_max);
+  /// Ends the recording of a member without an engine.
+  void stop(std::string reason);
   void drop(std::string reason, Duration pause);
   void warn(const port::StorageStatus& status);
 
@@ -104,6 +115,11 @@ class Recorder final : public port::Recorder, private port::Task {
   std::uint64_t anchor_bytes_ = 0;
   std::uint64_t unwritten_bytes_ = 0;
   Instant anchored_at_;
+  LogIndex first_entry_;                ///< Of the newest file.
+  std::uint64_t last_engine_link_ = 0;  ///< The newest file for which an engine's file was linked.
+  Revision compacted_ = mvcc::never_compacted;
+  LogIndex compacted_at_;           ///< That compaction is in no later entry. 0 if there is none.
+  LogIndex purged_until_;           ///< See Ring.
   bool is_compacting_ = false;      ///< The last checkpoint had erases.
   bool is_reachable_ = true;        ///< A replay can get to the newest turn.
   bool is_store_replaced_ = false;  ///< Since the last anchor.

@@ -6,6 +6,8 @@ namespace metastore::recorder {
 namespace {
 
 constexpr std::string_view new_base_name = "base.partial";
+/// An empty file, whose number is the last entry of the latest purge.
+constexpr std::string_view purge_suffix = ".purged";
 
 std::string segment_path(const storage::Segment& segment) {
   return storage::path_in(storage::wal_directory, storage::file_name(segment));
@@ -38,8 +40,46 @@ port::StorageStatus Ring::open(DataId data_id) {
     if (!status) return status;
   }
   if (const auto status = find_bases(names.value()); !status) return status;
+  if (const auto status = find_purge(names.value()); !status) return status;
   if (const auto status = find_links(); !status) return status;
   return remove_links();
+}
+
+port::StorageStatus Ring::find_purge(const std::vector<std::string>& names) {
+  for (const std::string& name : names) {
+    const auto last = number_in(name, purge_suffix);
+    if (last && !held_.empty()) purged_ = LogIndex(*last);
+    if (const auto status = last && held_.empty() ? files_.remove(name) : Done{}; !status) return status;
+  }
+  return Done{};
+}
+
+port::StorageStatus Ring::mark_purge(LogIndex last) {
+  const std::string former = numbered_name(std::exchange(purged_, last).value(), purge_suffix);
+  const std::string name = numbered_name(last.value(), purge_suffix);
+  if (last == LogIndex() || files_.exists(name)) return Done{};
+  if (files_.exists(former)) return files_.rename(former, name);
+  const auto file = files_.open(name, port::OpenMode::create);
+  return file ? port::StorageStatus(Done{}) : file.error();
+}
+
+port::StorageStatus Ring::purge(LogIndex last, Wanted wanted) {
+  // The files must go even if the disk has no room for the mark.
+  for (const port::StorageStatus& status :
+       {mark_purge(last), keep_up(false, wanted), files_.sync_directory(""),
+        data_.sync_directory(storage::wal_directory), data_.sync_directory(storage::engine_directory)}) {
+    if (!status) return status;
+  }
+  return Done{};
+}
+
+LogIndex Ring::purged_until() const {
+  LogIndex until;
+  for (auto link = links_.begin(); link != links_.end() && link->first < first_live_segment_;) {
+    if (link->second.segment.first_index > purged_ || ++link == links_.end()) break;
+    until = link->second.segment.first_index;
+  }
+  return purged_ == LogIndex() ? LogIndex() : until;
 }
 
 port::StorageStatus Ring::find_bases(const std::vector<std::string>& names) {
@@ -149,7 +189,10 @@ port::StorageStatus Ring::remove_oldest() {
 }
 
 port::StorageStatus Ring::keep_up(bool has_log_grown, Wanted wanted) {
-  port::StorageStatus first = has_log_grown ? link_segments() : Done{};
+  // The log removes a segment some time after its last write.
+  const bool has_purged_link =
+      purged_ != LogIndex() && !links_.empty() && links_.begin()->second.segment.first_index <= purged_;
+  port::StorageStatus first = has_log_grown || has_purged_link ? link_segments() : Done{};
   // Whatever fails here, the ring must still shrink.
   for (const port::StorageStatus& status : {measure_engine_links(), fit_to_disk()}) {
     if (first) first = status;
@@ -159,7 +202,8 @@ port::StorageStatus Ring::keep_up(bool has_log_grown, Wanted wanted) {
     // The newest anchor is usable only once its checkpoint is durable, so the one before it stays if it can.
     const bool stays = needs_anchor() ? held_.size() == 1 : held_.size() <= 2 || oldest == wanted.last_loadable;
     const bool is_excess = bytes_max_ == 0 || ((bytes_ > bytes_max_ || oldest < wanted.first_loadable) && !stays);
-    if (!is_excess && oldest >= wanted.first_retained) return first;
+    const bool is_purged = held_.size() > 1 && purged_until() != LogIndex();
+    if (!is_excess && !is_purged && oldest >= wanted.first_retained) return first;
     if (const auto status = remove_oldest(); !status) return status;
   }
   next_segment_ = 0;
@@ -238,8 +282,9 @@ port::StorageStatus Ring::remove_links() {
   if (!names) return names.error();
   for (const std::string& name : names.value()) {
     const auto number = number_in(name, engine_link_suffix);
-    if (number) last_engine_link_ = *number;
-    if (!number || (!held_.empty() && *number >= held_.front().number)) continue;
+    const bool is_needed = number && !held_.empty() && *number >= held_.front().number;
+    if (is_needed) last_engine_link_ = *number;
+    if (!number || is_needed) continue;
     if (const auto status = data_.remove(storage::path_in(storage::engine_directory, name)); !status) return status;
   }
   return Done{};

@@ -1,6 +1,9 @@
 // The trace on disk: files of turns that each begin with an anchor, their bases, and hard links to the log segments
 // that they refer to. The oldest file is removed when all together are too large; the last two stay. The ring takes at
 // most half of the disk that the member can spare, and at last nothing. Calls block. A crash can lose the end.
+//
+// A segment has entries from before and after a compaction, and even the newest anchor may refer to it. So after a
+// purge, such a segment stays linked while the log has it too. Then it leaves, with the files that need it.
 #ifndef METASTORE_RECORDER_RING_H_
 #define METASTORE_RECORDER_RING_H_
 
@@ -51,6 +54,8 @@ class Ring {
   port::StorageStatus append(const Block& block);
   /// Links new segments if the log may have some, fits the size to the disk, and removes what exceeds it.
   port::StorageStatus keep_up(bool has_log_grown, Wanted wanted);
+  /// Like keep_up(), and durable. From now on, no link outlasts a segment of the log that has entries up to `last`.
+  port::StorageStatus purge(LogIndex last, Wanted wanted);
   /// A base gets its name with its last rows. An error discards it.
   port::StorageStatus append_to_base(FileRange files, const Block& rows, bool is_last);
   port::StorageStatus discard_base();
@@ -61,9 +66,13 @@ class Ring {
   std::uint64_t own_bytes() const;
   /// Whether the ring is too large because of a replaced engine's file. The next anchor lets it go.
   bool needs_anchor() const { return engine_bytes_ > 0 && bytes_ > bytes_max_; }
+  /// Files whose first entry is at most this one hold a purged segment that the log has removed. 0 if there is none.
+  LogIndex purged_until() const;
   const std::deque<Held>& files() const { return held_; }
   /// The newest file that has a base, or 0.
   std::uint64_t last_with_base() const { return bases_.empty() ? 0 : bases_.rbegin()->first.last; }
+  /// The newest file that a replaced engine's file serves, or 0.
+  std::uint64_t last_engine_link() const { return last_engine_link_; }
   /// Whether a base or a replaced engine's file serves this anchor.
   bool has_base(std::uint64_t number) const {
     return number <= last_engine_link_ ||
@@ -78,6 +87,8 @@ class Ring {
   port::StorageStatus check_room(const Block& block);
   port::StorageStatus write_base(FileRange files, const Block& rows, bool is_last);
   port::StorageStatus find_bases(const std::vector<std::string>& names);
+  port::StorageStatus find_purge(const std::vector<std::string>& names);
+  port::StorageStatus mark_purge(LogIndex last);
   port::StorageStatus remove_oldest();
   port::StorageStatus find_links();
   port::StorageStatus link_segments();
@@ -98,6 +109,7 @@ class Ring {
   std::map<std::uint64_t, Link> links_;  ///< By the sequence of their segments.
   std::uint64_t next_segment_ = 0;
   std::uint64_t first_live_segment_ = 0;  ///< The log itself has removed those before it.
+  LogIndex purged_;                       ///< Segments with entries up to this one leave with the log's.
   std::uint64_t last_engine_link_ = 0;
   std::uint64_t engine_bytes_ = 0;  ///< Of the links to files of the engine.
   std::uint64_t bytes_ = 0;         ///< Of all files and links.

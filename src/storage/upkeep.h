@@ -31,6 +31,7 @@ class Upkeep final : private port::Task {
   std::uint64_t waiting_bytes() const { return erases_taken_ - erases_done_; }
   /// Begins when all erases so far are executed. Answered by Defragmented. `yielded_bytes`: see port::Engine.
   void defragment(std::uint64_t yielded_bytes);
+  bool is_defragmenting() const { return defragments_at_.has_value(); }
   /// A snapshot is about to replace the rows. The erases end.
   void on_replacing();
   /// For a reader of the rows: no erase begins until release(). A defragmentation or a snapshot ends the hold too, and

@@ -26,6 +26,9 @@ class Age(unittest.TestCase):
     def compact(self):
         self.http.call("kv/compaction", revision=self.http.put_all(["last"]), physical=True)
 
+    def save(self):
+        self.assertEqual(etcdctl(self.member.endpoint, "snapshot", "save", str(self.folder / "../../b"))[0], 0)
+
     def restart(self):
         self.member.terminate()
         self.member.start()
@@ -41,7 +44,7 @@ class Age(unittest.TestCase):
             self.load("fill keys=1000 value=1800")
             self.compact()
             # Its checkpoint has the erases. So the pace of this test does not decide the size of the file.
-            self.assertEqual(etcdctl(self.member.endpoint, "snapshot", "save", str(self.folder / "../../b"))[0], 0)
+            self.save()
         self.restart()
         # The engine reads through a mapping, and everything else by system calls.
         read = re.findall(r"rchar: (\d+)", Path(f"/proc/{self.member.process.pid}/io").read_text())[0]
@@ -59,7 +62,7 @@ class Age(unittest.TestCase):
         self.assertNotIn("loses reach", self.member.log())
 
     def test_explain_finds_erased_values_in_the_log_and_in_a_base_and_begins_as_late_as_it_can(self):
-        self.start("--limits=value_cache_bytes=1")
+        self.start("--limits=value_cache_bytes=1", "--bootstrap-defrag-threshold-megabytes=1")
         self.http.put_all(["old"], "o" * 5_000)
         self.http.call("maintenance/defragment")
         self.restart()
@@ -71,10 +74,15 @@ class Age(unittest.TestCase):
         moment = datetime.now(UTC).isoformat()
         for key in "old", "new", "kept":
             self.http.call("kv/deleterange", key=b64(key), prev_kv=True)
+        for value in "f" * 1_400_000, "":
+            self.http.put_all(["filler"], value)
+            self.save()
         self.compact()
-        self.http.call("maintenance/defragment")
-        self.assertNotIn(b"n" * 500, (self.folder / "db/data.mdb").read_bytes())
-        for words, runs in ((), 2), (("--from", moment), 1):
+        # A Defragment call would purge the trace now, but the defragmentation of a start does not.
+        engine = self.folder / "db/data.mdb"
+        wait_until(lambda: self.save() or self.restart() or b"n" * 500 not in engine.read_bytes())
+        starts = self.member.log().count("the flight recorder is on")
+        for words, runs in ((), starts), (("--from", moment), starts - 1):
             output = self.explain("--key", "kept", *words)
             self.assertIn("delete kept", output)
             self.assertNotIn("gap", output)
@@ -89,6 +97,10 @@ class Age(unittest.TestCase):
             wait_until(lambda files=files: not any(path.exists() for path in files))
         self.member.terminate()
         self.assertNotIn("hunter2", self.explain("--key", "password"))
+
+    def test_the_retention_is_a_week_by_default(self):
+        page = subprocess.check_output([METASTORE, "--help"], text=True)
+        self.assertRegex(page, r"(?s)--trace-retention [^(]*\(default: 168h")
 
     def test_a_store_that_is_never_compacted_ends_in_nospace(self):
         self.start("--memory-limit=256MiB", "--unsafe-no-fsync", "--trace-size=0")

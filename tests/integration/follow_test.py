@@ -43,6 +43,8 @@ class Follow(unittest.TestCase):
             load.connect(member.start().endpoint)
             self.assertIn("applied snapshot", member.log())
             load.compact(load.revision)
+            # The purge would overtake a checker that lags.
+            self.put_and_await(member, checker)
             load.call("maintenance/defragment")
             load.run(300)
             once = subprocess.run([SIMULATOR, "replay", member.data_directory], capture_output=True, text=True,

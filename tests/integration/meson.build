@@ -82,6 +82,7 @@ test('command line', python_test, args: files('command_line_test.py'), kwargs: q
   depends: [metastore, metastore_sim])
 test('traces', python_test, args: files('trace_test.py'), kwargs: slow,
   depends: [metastore, metastore_sim, load_client])
+test('purge', python_test, args: files('purge_test.py'), kwargs: quick, depends: [metastore, metastore_sim])
 test('save', python_test, args: files('save_test.py'), kwargs: slow, depends: metastore)
 test('older etcd', python_test, args: files('older_etcd_test.py'), kwargs: slow, depends: metastore)
 test('sick member', python_test, args: files('sick_member_test.py'), kwargs: slow, depends: [metastore, metastore_sim])

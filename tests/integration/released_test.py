@@ -63,7 +63,8 @@ class Released(unittest.TestCase):
             return {kv["key"]: kv for kv in json.load(file)["kvs"]}
 
     def member(self, name):
-        server = Server(METASTORE, directory=os.path.join(self.folder, name))
+        # The traces get older each day.
+        server = Server(METASTORE, ["--trace-retention=0"], os.path.join(self.folder, name))
         server.data_directory = server.directory
         server.log_path = server.directory + ".log"
         return server

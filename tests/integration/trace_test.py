@@ -190,8 +190,9 @@ class OneMember(unittest.TestCase):
         server.terminate()
         self.assertLess(len(contents(ring_of(server))), 64 * events)
 
-    def test_backups_and_defragment_keep_the_history_and_a_backup_has_none_of_it(self):
-        server = self.start()
+    def test_a_compaction_a_start_and_a_backup_keep_the_history_and_a_backup_has_none_of_it(self):
+        server = self.start("--bootstrap-defrag-threshold-megabytes=1")
+        self.http.put_all(["first"], "v" * 1_200_000)
         self.http.put_all(["first"])
         self.load(5_000)
         server.terminate()
@@ -199,14 +200,14 @@ class OneMember(unittest.TestCase):
         self.compact()
         ctl(server, "snapshot", "save", str(self.folder / "backup"))
         self.assertLess((self.folder / "backup").stat().st_size, 200_000)
-        ctl(server, "defrag")
         self.http.put_all(["after"])
         server.terminate()
+        server.start().terminate()
         output = replay(server.data_directory)
         self.assertNotIn("skipped", output)
-        self.assertEqual(output.count("anchor of m1"), 2)
+        self.assertEqual(output.count("anchor of m1"), 3)
 
-    def test_defragment_frees_the_records_and_copies_a_base_first_except_under_nospace(self):
+    def test_defragment_frees_the_records_without_a_base_also_under_nospace(self):
         for is_full in False, True:
             server = self.start("--trace-size=536870912")
             for key in "abcdefgh":
@@ -219,14 +220,14 @@ class OneMember(unittest.TestCase):
             self.compact()
             if is_full:
                 self.http.call("maintenance/alarm", action="ACTIVATE", alarm="NOSPACE", memberID=1)
-            self.assertEqual(list(ring_of(server).glob("*.base")), [])
             ctl(server, "defrag")
             self.assertLess(Path(server.data_directory, "member/db/data.mdb").stat().st_size, 7_000_000)
             ctl(server, "alarm", "disarm")
             self.http.put_all(["after"])
             server.terminate()
-            self.assertEqual("loses reach" in server.log(), is_full)
-            self.assertEqual("skipped" in replay(server.data_directory), is_full)
+            self.assertEqual(list(ring_of(server).glob("*.base")), [])
+            self.assertNotRegex(server.log(), "loses reach|nothing to replay|drops turns")
+            self.assertNotIn("skipped", replay(server.data_directory))
             self.assertIn("after", keys_in(server.data_directory))
 
     def test_a_signal_and_an_alarm_keep_the_trace_of_a_running_member(self):
