@@ -91,7 +91,7 @@
   X(number, bootstrap_defrag_threshold_megabytes, "bootstrap-defrag-threshold-megabytes", "N", "0",                    \
     "Defragment at the start if that frees this much; 0: never.")                                                      \
   X(duration, corrupt_check_time, "corrupt-check-time", "DURATION", "0",                                               \
-    "Members compare their states at least this often; 0: only as the log grows.")                                     \
+    "How often members compare their states and check their keys in memory; 0: compare only as the log grows.")        \
   X(duration, compact_hash_check_time, "compact-hash-check-time", "DURATION", "1m",                                    \
     "With the feature gate CompactHashCheck: minimum time between hash checks after compactions.")                     \
   X(text, cert_file, "cert-file", "FILE", "", "Server certificate for client connections, in PEM format.")             \

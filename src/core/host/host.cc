@@ -138,7 +138,9 @@ void Host::execute(Effects effects) {
     storage_failed(port::damage_error("member/db is damaged: it lacks a record of revision " +
                                       std::to_string(effects.lost_record->main.value())));
   }
-  if (effects.stop_as_corrupt) {
+  if (effects.stop_as_corrupt == Corruption::in_memory)
+    storage_failed({"a key has changed in memory without a write", "check the machine's memory, and start again"});
+  if (effects.stop_as_corrupt == Corruption::outvoted) {
     storage_failed({"found data inconsistency with peers", port::replace_member, port::StorageError::Kind::damage});
   }
 }

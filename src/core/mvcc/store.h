@@ -239,6 +239,8 @@ class Store {
   /// Bounds: O(1), because each change updates it. check_invariants() recomputes it.
   std::uint64_t hash() const { return hash_if_compacted_at(compacted_); }
   std::uint64_t hash_if_compacted_at(Revision compacted) const;
+  /// Of the keys that exist now. See hash.h.
+  std::uint64_t sum_of_hashes() const { return live_hash_; }
 
   std::size_t key_count() const { return index_.size(); }
   MemoryUse memory() const;

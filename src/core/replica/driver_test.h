@@ -89,7 +89,7 @@ struct Driver {
     reports = effects.reports.value_or(reports);
     serves = serves || effects.serve;
     has_stale_watches = effects.stale_watches.value_or(has_stale_watches);
-    is_corrupt = is_corrupt || effects.stop_as_corrupt;
+    is_corrupt = is_corrupt || effects.stop_as_corrupt != Corruption::none;
     if (effects.defragment) ++defragmentations;
     for (ImageStep& step : effects.image_steps) image_steps.push_back(std::move(step));
     for (BackupStep& step : effects.backup_steps) backup_steps.push_back(std::move(step));

@@ -4,7 +4,7 @@ is_split = optimises_less and get_option('b_pgo') == 'off' and not meson.is_cros
 replica_lib = static_library('replica', host_sources,
   'catch_up_pace.cc', 'lease_duty.cc', 'replica.cc', 'boundary/effects.cc', 'boundary/input.cc',
   'boundary/peer_messages.cc', 'maintenance/auto_compaction.cc', 'maintenance/backups.cc', 'maintenance/compactions.cc',
-  'maintenance/defragmentation.cc', 'maintenance/key_hashes.cc',
+  'maintenance/defragmentation.cc', 'maintenance/key_hashes.cc', 'maintenance/record_check.cc',
   'maintenance/state_vote.cc', 'maintenance/space_alarm.cc', 'maintenance/state_baseline.cc',
   'maintenance/state_comparison.cc', 'maintenance/state_hashes.cc', 'members/forced_cluster.cc',
   'members/leader_observer.cc', 'members/leader_transfers.cc', 'members/log_loss.cc', 'members/peer_list.cc',

@@ -9,6 +9,7 @@
 #include "core/replica/maintenance/compactions.h"
 #include "core/replica/maintenance/defragmentation.h"
 #include "core/replica/maintenance/key_hashes.h"
+#include "core/replica/maintenance/record_check.h"
 #include "core/replica/maintenance/space_alarm.h"
 #include "core/replica/maintenance/state_comparison.h"
 #include "core/replica/members/health.h"
@@ -48,6 +49,7 @@ struct Parts {
         leases(state, calls, leader_calls),
         space(state, calls, proposals, changes),
         comparison(state, calls, proposals, changes, leader, now),
+        records(state, now),
         key_hashes(state, calls),
         backups(state, calls, checkpoints),
         compactions(state, calls, snapshots, backups, now),
@@ -76,6 +78,7 @@ struct Parts {
   LeaseDuty leases;
   SpaceAlarm space;
   StateComparison comparison;
+  RecordCheck records;
   KeyHashes key_hashes;
   Backups backups;
   Compactions compactions;
@@ -92,7 +95,8 @@ struct Parts {
   InitialRoot initial_root;
   METASTORE_FIELDS(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
                    space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers,
-                   prefetcher, values, pace, replacements, quotas, health, initial_root, rewrites, update_replies);
+                   prefetcher, values, pace, replacements, quotas, health, initial_root, rewrites, update_replies,
+                   records);
 };
 
 }  // namespace metastore

@@ -127,6 +127,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.update_replies.run(now, effects);
   parts_.space.run(now, effects);
   parts_.comparison.run(now, effects);
+  parts_.records.run(now, effects);
   parts_.publication.run(now, effects);
   parts_.initial_root.run(now, effects);
 
@@ -238,16 +239,16 @@ Instant Replica::wake_at(Instant now) const {
   }
   // The binding names every part, so that a new part does not compile without its own wake_at().
   const auto& [checkpoints, snapshots, leader, changes, proposals, update_replies, large_transactions, rewrites,
-               leader_calls, logins, leases, space, comparison, key_hashes, backups, compactions, defragmentation,
-               transfers, publication, peers, prefetcher, values, pace, replacements, quotas, health, initial_root] =
-      parts_;
+               leader_calls, logins, leases, space, comparison, records, key_hashes, backups, compactions,
+               defragmentation, transfers, publication, peers, prefetcher, values, pace, replacements, quotas, health,
+               initial_root] = parts_;
   const auto earliest = [now](const auto&... part) { return std::min({part.wake_at(now)...}); };
-  return std::min(
-      {earliest(checkpoints, snapshots, leader, changes, proposals, update_replies, large_transactions, rewrites,
-                leader_calls, logins, leases, space, comparison, key_hashes, backups, compactions, defragmentation,
-                transfers, publication, peers, prefetcher, values, pace, replacements, quotas, health, initial_root),
-       state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(), calls_.watches.wake_at(),
-       calls_.large_answers.wake_at(), calls_.refuses_deferred_at});
+  return std::min({earliest(checkpoints, snapshots, leader, changes, proposals, update_replies, large_transactions,
+                            rewrites, leader_calls, logins, leases, space, comparison, records, key_hashes, backups,
+                            compactions, defragmentation, transfers, publication, peers, prefetcher, values, pace,
+                            replacements, quotas, health, initial_root),
+                   state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(),
+                   calls_.watches.wake_at(), calls_.large_answers.wake_at(), calls_.refuses_deferred_at});
 }
 
 void Replica::on_fetched(const Fetched& event, Effects& effects) {
@@ -423,6 +424,7 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
   if (keeps_applied_) note_applied(image.applied.term, nullptr);
   parts_.quotas.on_replaced();
   parts_.comparison.vote().on_replaced();
+  parts_.records.on_replaced();
   parts_.peers.on_replaced();
   parts_.checkpoints.on_replaced();
   parts_.space.on_file(0);

@@ -171,6 +171,37 @@ TEST_CASE("a periodic check finds a corrupt member of an idle cluster") {
   CHECK(corrupt(cluster, 1) == std::set<std::uint64_t>{damaged});
 }
 
+TEST_CASE("a periodic check finds a bit that has flipped in memory, and is not misled by writes and compactions") {
+  Config config = test_config();
+  config.corruption_checks.interval = Duration::seconds(1);
+  config.limits.range_keys_a_step = 1;
+  for (const std::size_t size : {10, 5'000}) {
+    testing::Driver driver(config);
+    driver.lead();
+    std::uint64_t id = 0;
+    const auto run = [&](kv::Method method, Bytes message) {
+      driver.now = driver.now + Duration::milliseconds(100);
+      driver.turn({driver.request(++id, method, std::move(message))});
+      driver.settle();
+    };
+    run(kv::Method::put, put("victim", std::string(size, 'v')));
+    for (int i = 0; i < 60; ++i) {
+      run(kv::Method::put, put(std::to_string(i % 4), std::to_string(i)));
+      etcdserverpb::CompactionRequest compaction;
+      compaction.set_revision(driver.replica.store().current_revision().value());
+      if (i % 11 == 0) run(kv::Method::compact, encoded(compaction));
+    }
+    CHECK_FALSE(driver.is_corrupt);
+
+    driver.checks_invariants = false;
+    const mvcc::Store& store = driver.replica.store();
+    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast)
+    const_cast<char&>(store.get("victim", store.current_revision()).value().back()) ^= 1;
+    for (int i = 0; i < 30; ++i) run(kv::Method::range, testing::range("0"));
+    CHECK(driver.is_corrupt);
+  }
+}
+
 TEST_CASE("a check after a compaction finds a corrupt member") {
   Config config = often(0);
   config.corruption_checks.compaction_interval = Duration::seconds(1);

@@ -94,7 +94,7 @@ std::string describe(const Effects& effects) {
   if (effects.serve) lines += "serve\n";
   if (effects.send_away) lines += *effects.send_away ? "send clients away\n" : "take clients again\n";
   if (effects.stale_watches) lines += *effects.stale_watches ? "end stale watches\n" : "watches work again\n";
-  if (effects.stop_as_corrupt) lines += "stop as corrupt\n";
+  if (effects.stop_as_corrupt != Corruption::none) lines += "stop as corrupt\n";
   if (effects.lost_record.has_value()) lines += "stop for a lost record\n";
   if (effects.log_loss.has_value()) lines += "stop for a log that went back in time\n";
   if (effects.leave) lines += "leave\n";

@@ -135,6 +135,13 @@ enum class LogLoss : std::uint8_t {
   of_leader,  ///< The leader lacks entries that are committed here.
 };
 
+/// Why a member stops for its state.
+enum class Corruption : std::uint8_t {
+  none,
+  in_memory,  ///< A key has changed without a write (maintenance/record_check.h).
+  outvoted,   ///< A majority has another state, and the member is to be replaced (maintenance/state_vote.h).
+};
+
 /// Why a member sends its clients away.
 enum class AwayCause : std::uint8_t { no_leader, blocked_link, stuck, unconfirmed_reads };
 std::string_view describe(AwayCause cause);
@@ -158,7 +165,7 @@ struct Effects {
   std::optional<bool> send_away;               ///< Send the clients to other members, or take them again.
   std::optional<bool> stale_watches;           ///< Meanwhile: whether its watches get no events, and must end.
   bool leave = false;                          ///< This member has been removed from the cluster: stop it.
-  bool stop_as_corrupt = false;  ///< A majority has another state: stop the member, so that it is replaced.
+  Corruption stop_as_corrupt = Corruption::none;
   /// The engine lacks the row of this record, although it was never erased: stop the member.
   std::optional<mvcc::RevisionPair> lost_record;
   /// Stop the member, and execute no other effect of this turn.

@@ -124,7 +124,8 @@ void StateVote::settle(Instant now, Standing standing, Effects& effects) {
   state_.raft.abstain(now, standing == Standing::outvoted, state_.raft_output);
   if (standing != Standing::agreed) {
     effects.log_lines.push_back(difference_line(standing, differing_));
-    effects.stop_as_corrupt = standing == Standing::outvoted && state_.config.replaces_members;
+    if (standing == Standing::outvoted && state_.config.replaces_members)
+      effects.stop_as_corrupt = Corruption::outvoted;
     return;
   }
   effects.log_lines.push_back({LogLevel::info, "initial corruption checking passed; no corruption", {}});
