@@ -90,12 +90,18 @@ bool is_dialed_by_a_program(std::string_view origin, const HttpRequest& request,
   if (is_browser(request)) return false;
   if (const std::size_t scheme_end = origin.find("://"); scheme_end != std::string_view::npos)
     origin.remove_prefix(scheme_end + 3);
-  const auto is_header = [&](std::string_view name) {
-    const auto value = request.header(name);
-    return value && is_same_server(origin, *value);
+  // Each proxy adds a part to its list.
+  const auto is_in = [&](std::string_view header, std::string_view key) {
+    std::string list = lower_case(request.header(header).value_or(""));
+    std::ranges::replace(list, ';', ',');
+    std::erase_if(list, [](char c) { return c == '"' || c == ' '; });
+    return std::ranges::any_of(metastore::parts_of(list), [&](std::string_view part) {
+      return part.size() > key.size() && part.starts_with(key) && is_same_server(origin, part.substr(key.size()));
+    });
   };
   const auto is_url = [&](const Url& url) { return is_same_server(origin, address_text(url.host, url.port)); };
-  return is_header("host") || is_header("x-forwarded-host") || std::ranges::any_of(options.advertised_urls, is_url);
+  return is_in("host", "") || is_in("x-forwarded-host", "") || is_in("forwarded", "host=") ||
+         std::ranges::any_of(options.advertised_urls, is_url);
 }
 
 /// Whether the request may come from a page whose name was rebound to the member's address.
@@ -118,6 +124,10 @@ HttpResponse host_refusal(const HttpRequest& request, const SessionOptions& opti
 }
 
 HttpResponse origin_refusal(std::string_view origin) {
+  if (!origin.empty() && !origin.starts_with("http"))
+    return {
+        403, plain_text,
+        "the origin " + in_quotes(origin) + " is not allowed; serve the page by HTTP, and add its origin to --cors\n"};
   if (!origin.empty())
     return {403, plain_text, "the origin " + in_quotes(origin) + " is not allowed; add it to --cors\n"};
   return {403, plain_text,

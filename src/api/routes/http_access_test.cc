@@ -110,6 +110,8 @@ TEST_CASE("other programs are served under any name") {
            {{"origin", "http://ETCD/"}},
            {{"origin", "ws://etcd:1"}},
            {{"origin", "https://proxy.example:2"}, {"x-forwarded-host", "proxy.example"}},
+           {{"origin", "https://proxy.example"}, {"x-forwarded-host", "proxy.example, inner.example"}},
+           {{"origin", "https://proxy.example:2"}, {"forwarded", "for=a;Host=\"proxy.example:2\", for=b"}},
            {{"origin", "https://advertised.example"}},
        }) {
     CHECK(verdict({.advertised_urls = {{"https", "advertised.example", 443}}}, "etcd:1", program) == "served");
