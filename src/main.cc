@@ -204,6 +204,13 @@ Status<std::string> choose_data_directory(Flags& flags) {
     return "both " + directory.path + " and " + directory.passed_over +
            " hold a member; choose one with --data-dir, or move the other one away";
   }
+  for (const Setting& name : flags.settings) {
+    if (name.flag != "name" || name.fate.empty() || flags.given.contains("name")) continue;
+    const std::string asked = default_directory(name.value).path;
+    if (asked == directory.path || ::access((asked + "/member").c_str(), F_OK) != 0) continue;
+    return name.spelled + " " + name.fate + ", so the member would pass over its data in " + asked +
+           "; set its name or its data directory, or remove the ignored setting";
+  }
   // The short form derives another name later, and its members share a working directory.
   const bool is_from_etcd =
       directory.path.ends_with(".etcd") && ::access((directory.path + "/member").c_str(), F_OK) == 0;

@@ -55,6 +55,14 @@ class Files(Members):
         os.rename(f"{member.directory}/m1.metastore", member.data_directory)
         self.assertEqual("k\nv\n", etcdctl(member.start().endpoint, "get", "k")[1])
 
+    def test_a_dropped_name_does_not_pass_over_its_directory(self):
+        member = self.member().start()
+        member.terminate()
+        os.rename(member.data_directory, f"{member.directory}/m1.metastore")
+        done = subprocess.run([METASTORE, "preflight"], env={"METASTORE_NAME": "m1"}, cwd=member.directory, text=True,
+                              capture_output=True, timeout=READY_SECONDS, check=False)
+        self.assertIn("METASTORE_NAME is unknown, so the member would pass over its data in m1.metastore", done.stderr)
+
     def test_the_memory_engine_does_not_hide_the_data_of_a_member(self):
         member = self.member().start()
         member.terminate()

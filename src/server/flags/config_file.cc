@@ -161,6 +161,16 @@ Result<Flags, Exit> flags_of_file(const Flags& typed, std::string_view text) {
   return flags;
 }
 
+std::string key_of_flag(std::string_view flag) {
+  // etcd reads these only in their sections.
+  const bool is_peer = flag.starts_with("peer-");
+  const std::string section = is_peer ? "peer-transport-security." : "client-transport-security.";
+  for (const char* key : {"trusted-ca-file", "client-cert-auth", "allowed-cn", "allowed-hostname"}) {
+    if (flag_of_key(section + key) == flag) return section + key;
+  }
+  return std::string(flag);
+}
+
 std::string with_lines(std::string sentence, const Flags& flags) {
   std::string lines;
   for (std::size_t at = sentence.find("--"); at != std::string::npos; at = sentence.find("--", at + 2)) {

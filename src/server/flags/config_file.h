@@ -17,6 +17,9 @@ Result<Flags, Exit> flags_of_file(const Flags& typed, std::string_view text);
 /// Adds to `sentence` the lines of the file that set the flags which it names.
 std::string with_lines(std::string sentence, const Flags& flags);
 
+/// The key that sets this flag in a file, with its section if etcd has one.
+std::string key_of_flag(std::string_view flag);
+
 }  // namespace metastore::server
 
 #endif  // METASTORE_SERVER_FLAGS_CONFIG_FILE_H_

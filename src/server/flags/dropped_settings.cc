@@ -8,6 +8,7 @@
 
 #include "cli/suggestion.h"
 #include "core/base/urls.h"
+#include "server/flags/config_file.h"
 
 namespace metastore::server {
 namespace {
@@ -21,7 +22,7 @@ struct GuardedFlag {
 
 constexpr GuardedFlag guarded_flags[] = {
     {"trusted-ca-file", "peer-trusted-ca-file", "ca,cacert,cabundle,capath,rootca,trustca,trustedcacert,trustedcapath"},
-    {"client-cert-auth", "peer-client-cert-auth", ""},
+    {"client-cert-auth", "peer-client-cert-auth", "certauthentication"},
     {"client-crl-file", "peer-crl-file", "crlpath"},
     {"client-cert-allowed-cn", "peer-cert-allowed-cn", "allowedcn"},
     {"client-cert-allowed-hostname", "peer-cert-allowed-hostname", "allowedhostname"},
@@ -36,6 +37,8 @@ constexpr GuardedFlag guarded_flags[] = {
     {"archive-dir", "", "archivedirectory,archivepath"},
     {"trace-dir", "", "tracedirectory,tracepath"},
     {"engine", "", ""},
+    {"name", "", ""},
+    {"config-file", "", "configpath"},
     {password_flag, "", "rootpassword,rootpasswd,rootpass,rootpasswordpath,initialpassword,initialrootpasswordpath"},
 };
 
@@ -132,10 +135,14 @@ const Setting* setting_in_force(const Flags& flags, std::string_view flag) {
 
 std::string remedy_for(std::string_view flag, const Flags& flags) {
   const std::string name(flag);
-  if (!flags.config_file.empty()) return "set " + name + " at the top level of " + flags.config_file;
+  // These two are on by default, so only their loss as "false" is refused.
+  const bool is_off = flag.starts_with("enable-");
+  if (!flags.config_file.empty())
+    return "set " + key_of_flag(flag) + (is_off ? " to false" : "") + " in " + flags.config_file;
   if (setting_in_force(flags, flag) != nullptr) return "give --" + name + " a value";
   const cli::FlagRow& row = *std::ranges::find(cli::member_flags(), flag, &cli::FlagRow::name);
-  return "set --" + name + " or " + cli::variable_of(row.prefix, flag);
+  const std::string value = is_off ? "=false" : "";
+  return "set --" + name + value + " or " + cli::variable_of(row.prefix, flag) + value;
 }
 
 /// Names and revocations are checked only in a certificate that the port demands.
@@ -191,6 +198,8 @@ Status<std::string> check_dropped_settings(const Flags& flags, Configuration& co
     }
     // Only an empty password can be a mistake: scripts and templates pass etcd's other settings empty on purpose.
     if (setting.value.empty() || meant_flag(setting.flag) != setting.flag) continue;
+    if (setting.flag == "config-file" && flags.config_file.empty())
+      return missing + "its guards and directories would be dropped; " + remedy + ", or remove the ignored setting";
     if (weakens_port(setting, configuration))
       return missing + "a port would be less guarded than asked; " + remedy + ", or remove the ignored setting";
     if (const std::optional<std::string> place = other_place(setting, configuration)) {

@@ -141,7 +141,11 @@ TEST_CASE("dropped: a refusal names the setting and the remedy") {
                 "give --trusted-ca-file a value");
   check_refused({.file = "trusted-ca-file: ca\nClientTLSInfo:\n  CRLFile: crl"},
                 "a.yml, line 3: clienttlsinfo.crlfile is unknown, so --client-crl-file is missing and a port would be "
-                "less guarded than asked; set client-crl-file at the top level of a.yml");
+                "less guarded than asked; set client-crl-file in a.yml");
+  check_refused({.file = "trusted_ca_file: ca"}, "set client-transport-security.trusted-ca-file in a.yml");
+  check_refused({.variables = {"METASTORE_ENABLE_GRPC_GATEWAY=false"}}, "set --enable-grpc-gateway=false or");
+  check_refused({.variables = {"METASTORE_CONFIG_FILE=a.yml"}}, "set --config-file or ETCD_CONFIG_FILE");
+  check_refused({.words = {"--config-file="}, .variables = {"ETCD_CONFIG_FILE=a.yml"}}, "give --config-file a value");
   check_refused({.variables = {"METASTORE_DATA_DIR=a"}},
                 "first move any files of this member from default.metastore, and then set --data-dir or ETCD_DATA_DIR");
   // The CAs of the system would take the place of the dropped one.
@@ -184,6 +188,8 @@ TEST_CASE("dropped: a password refuses only a new cluster, and its value is not 
 
 TEST_CASE("dropped: a setting whose loss does no harm still starts") {
   const std::vector<Start> starts = {
+      {.variables = {"ETCD_CACERT=ca", "METASTORE_NAME=hive", "METASTORE_DATA_DIR=default.metastore"}},
+      {.variables = {"ETCD_CONFIG=a.yml"}, .file = "name: a"},
       // Overrides that are not empty.
       {.words = {"--trusted-ca-file=b", "--data-dir=b"}, .variables = {"ETCD_TRUSTED_CA_FILE=a", "ETCD_DATA_DIR=a"}},
       {.words = {"--client-cert-auth=false"}, .variables = {"ETCD_CLIENT_CERT_AUTH=true"}},

@@ -12,6 +12,8 @@ namespace {
 
 constexpr std::string_view etcd_prefix = "ETCD_";
 constexpr std::string_view own_prefix = "METASTORE_";
+/// Clients such as Patroni and Calico find the server's CA by these. They ask for no check of clients.
+constexpr std::string_view variables_of_clients[] = {"ETCD_CACERT", "ETCD_CA_CERT", "ETCD_CA_CERT_FILE"};
 
 bool is_number(std::string_view text) {
   return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
@@ -65,6 +67,7 @@ class Reader {
     }
     for (const auto& [name, value] : variables_) {
       flags_.warnings.push_back("unrecognized environment variable " + std::string(name));
+      if (std::ranges::count(variables_of_clients, name) > 0) continue;
       const std::string_view flag = meant_flag(name.substr(name.find('_') + 1));
       if (!flag.empty()) flags_.settings.push_back({flag, std::string(value), std::string(name), "is unknown"});
     }
