@@ -464,7 +464,7 @@ class Directories(unittest.TestCase):
                 self.succeeds("chown", "-R", f"{owner}:{owner}", folder)
                 done = run(METASTORE, "snapshot", "restore", snapshot, "--data-dir=" + data_dir.format(folder),
                            cwd=folder)
-                self.assertIn("Its owner is root" if expected == 0 and "deep" not in data_dir else "Wrote", done.stdout)
+                self.assertIn("Its owner is root" if expected == 0 else "Wrote", done.stdout)
                 self.assertEqual({expected}, {path.stat().st_uid for path in Path(folder).glob("**/member/**/*")})
 
     def test_a_stopped_member_gives_a_snapshot(self):

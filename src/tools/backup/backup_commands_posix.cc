@@ -115,6 +115,9 @@ Printed write_member(const backup::Database& database, const cli::Arguments& fla
   std::uint64_t random = 0;
   ASSERT(::getentropy(&random, sizeof random) == 0);
   restored.data_id = DataId(random);
+  std::filesystem::path top = std::filesystem::path(".") / configuration.data_dir;
+  struct stat parent{};
+  while (top.has_parent_path() && ::stat(top.parent_path().c_str(), &parent) != 0) top = top.parent_path();
   // The parent of a new --wal-dir may belong to root.
   const AsOwner owner(configuration.data_dir, AsOwner::Keeps::reading_and_writing, names_directory(flags));
   const auto files = PosixFiles::open_exclusively(configuration.data_dir);
@@ -143,10 +146,9 @@ Printed write_member(const backup::Database& database, const cli::Arguments& fla
     if (written.st_uid != ::geteuid()) {
       summary.text += "Its owner is the user with uid " + std::to_string(written.st_uid) +
                       ", who owned it or owns its parent, and can now read all data.\n";
-    } else if (struct stat parent{}; written.st_uid == 0 &&
-                                     ::stat(files.value()->full_path("..").c_str(), &parent) == 0 &&
-                                     parent.st_uid != 0) {
-      summary.text += "Its owner is root. If the member runs as another user, give it to that user with chown -R.\n";
+    } else if (written.st_uid == 0 && parent.st_uid != 0) {
+      summary.text += "Its owner is root. If the member runs as another user, give " + top.lexically_normal().string() +
+                      " to that user with chown -R.\n";
     }
   }
   summary.json.string("data_dir", configuration.data_dir).string("name", configuration.member.config.name);

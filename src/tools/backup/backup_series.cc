@@ -93,7 +93,7 @@ port::StorageStatus BackupSeries::admit(Revision revision, const std::string& en
   const port::StorageError fallen{
       "at " + endpoint + ", the revision has fallen to " + std::to_string(revision.value()) + " since " +
           earlier_.rbegin()->second,
-      "nothing was saved or removed. If all members have lost their data, restore them or begin a new series"};
+      "nothing was saved or removed. If all members have lost their data, restore them, or save under another name"};
   const port::StorageStatus marked = mark_last();
   return marked ? fallen : fallen.followed_by(". Then: " + marked.error().message());
 }
