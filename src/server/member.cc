@@ -177,7 +177,7 @@ Status<BootError> LocalMember::listen_for_clients(const MemberOptions& options) 
   for (const api::Admission admission : {http, options.http_addresses.empty() ? served : grpc}) {
     const char* const flag = admission == http ? "--listen-client-http-urls" : "--listen-client-urls";
     for (const ListenAddress& address : admission == http ? options.http_addresses : options.client_addresses) {
-      const bool is_short = admission == served && address.port == options.short_paths_port;
+      const bool is_short = admission != http && address.port == options.short_paths_port;
       port::Acceptor& acceptor =
           gateway_.acceptor(is_short ? short_paths : admission, has_local_clients(address, options.config.client_urls));
       if (const auto status = listen({address}, acceptor, flag); !status) return status;
@@ -203,6 +203,13 @@ Result<storage::Recovery, BootError> LocalMember::recover_storage(const MemberOp
   if (!recovered) return recovered.error();
   if (const auto status = drop_promise(ports_.storage->files); !status) return status.error();
   storage::Recovery& recovery = recovered.value();
+  recovery.recovered.is_outvoted = !recovery.created && ports_.storage->files.exists(storage::outvoted_path);
+  if (recovery.recovered.is_outvoted && options.forces_new_cluster) {
+    return BootError{
+        "--force-new-cluster goes on with this member's data, but a majority of its cluster had other data",
+        "use the flag on another member. If this data is the right one, first delete the file " +
+            std::string(storage::outvoted_path)};
+  }
   // A forced cluster goes on with this member's own entries.
   if (!options.forces_new_cluster) {
     const auto copied = storage::copy_if_diverged(ports_.storage->files, recovery.recovered.log, ports_.logger);

@@ -1,5 +1,5 @@
-// Empty files that say why a member must not run on its data directory again. The next start could not find that out
-// by itself: the next leader cannot prove a loss again, and a start does not read everything.
+// Empty files that say why a member must not serve from its data directory again. The next start could not find that
+// out by itself: the next leader cannot prove a loss again, and a start does not read everything.
 #ifndef METASTORE_STORAGE_MARKS_H_
 #define METASTORE_STORAGE_MARKS_H_
 
@@ -17,7 +17,10 @@ inline constexpr std::string_view damaged_path = "member/damaged";
 inline constexpr std::string_view removed_path = "member/removed";
 /// The leader lacks entries that are committed here. The member runs again once it has a copy (diverged_copy.h).
 inline constexpr std::string_view diverged_path = "member/diverged";
-inline constexpr std::string_view mark_paths[] = {outdated_path, damaged_path, removed_path, diverged_path};
+/// A majority has another state. The member runs, but serves no keys and never leads.
+inline constexpr std::string_view outvoted_path = "member/outvoted";
+inline constexpr std::string_view mark_paths[] = {outdated_path, damaged_path, removed_path, diverged_path,
+                                                  outvoted_path};
 
 /// Both are durable when they return.
 port::StorageStatus mark(port::Files& files, std::string_view path);

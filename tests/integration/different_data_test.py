@@ -15,18 +15,36 @@ DIFFERS = "this member's data differs from its peers'"
 
 
 class DifferentData(unittest.TestCase):
-    def setUp(self):
+    def restore(self, *more_flags, has_users=False):
+        """The first two members get the newer of two files. In each file, root's password is the key's value."""
         self.folder = Path(self.enterContext(temporary_directory(prefix="metastore-test-")))
-        with Server(METASTORE) as source:
+        with Server(METASTORE, ["--bcrypt-cost=4"]) as source:
+            def run(*words, stdin=""):
+                self.assertEqual(0, etcdctl(source.endpoint, *user, *words, stdin=stdin)[0])
+
+            user = []
+            for words in (("user", "add", "root:old"), ("auth", "enable")) if has_users else ():
+                run(*words)
             for value in "old", "new":
-                etcdctl(source.endpoint, "put", "key", value)
-                self.assertEqual(0, etcdctl(source.endpoint, "snapshot", "save", self.folder / value)[0])
-        self.cluster = Cluster(METASTORE, arguments=["--limits=state_hash_entries=10"])
+                if has_users:
+                    user = ["--user=root:old"]
+                    run("user", "passwd", "root", "--interactive=false", stdin=value + "\n")
+                    user = ["--user=root:" + value]
+                run("put", "key", value)
+                run("snapshot", "save", self.folder / value)
+        self.cluster = Cluster(METASTORE, arguments=["--limits=state_hash_entries=10", *more_flags])
         self.addCleanup(self.cluster.__exit__)
         for member, file in zip(self.cluster.members, ["new", "new", "old"], strict=True):
             flags = [word for word in member.command() if word.startswith(("--name", "--data", "--initial"))]
             subprocess.run([METASTORE, "snapshot", "restore", self.folder / file, *flags], check=True,
                            capture_output=True)
+
+    def start_all(self):
+        *sound, outvoted = (member.start(wait=False) for member in self.cluster.members)
+        for member in sound:
+            member.wait_ready()
+        wait_until(lambda: "a majority has other data" in outvoted.log(), describe=outvoted.log)
+        return *sound, outvoted
 
     def assert_serves_no_keys(self, member):
         wait_until(lambda: DIFFERS in json.dumps(self.cluster.status(member)), describe=member.log)
@@ -40,9 +58,8 @@ class DifferentData(unittest.TestCase):
         self.assertNotIn("ready to serve", member.log())
 
     def test_an_outvoted_member_keeps_status_and_explicit_backups_while_the_others_serve(self):
-        *sound, outvoted = (member.start(wait=False) for member in self.cluster.members)
-        for member in sound:
-            member.wait_ready()
+        self.restore()
+        *sound, outvoted = self.start_all()
         self.assert_serves_no_keys(outvoted)
         everywhere = ",".join(member.endpoint for member in self.cluster.members)
         for _ in range(25):
@@ -58,7 +75,45 @@ class DifferentData(unittest.TestCase):
         self.assertEqual(0, etcdctl(outvoted.endpoint, "snapshot", "save", saved)[0])
         self.assertNotIn(b"new", saved.read_bytes())
 
+    def test_the_verdict_outlasts_a_restart_and_a_forced_cluster(self):
+        self.restore("--snapshot-count=20", "--snapshot-catchup-entries=5")
+        first, lagging, outvoted = self.start_all()
+        lagging.terminate()
+        http = HttpClient(self, first.endpoint)
+        for _ in range(100):
+            http.put_all(["more"])
+        for member in first, outvoted:
+            member.terminate()
+        saved = subprocess.check_output([METASTORE, "snapshot", "save", self.folder / "saved", "--data-dir",
+                                         outvoted.data_directory], text=True)
+        self.assertIn("a majority of the cluster had other data", saved)
+        outvoted.arguments = [*outvoted.arguments, "--force-new-cluster"]
+        self.assertRaisesRegex(AssertionError, "exited with 1", outvoted.start)
+        self.assertIn("first delete the file member/outvoted", outvoted.log())
+        outvoted.arguments.pop()
+
+        for member in outvoted, lagging, first:
+            member.start(wait=False)
+        for member in first, lagging:
+            member.wait_ready()
+            self.assertEqual("key\nnew\n", etcdctl(member.endpoint, "get", "key")[1])
+        self.assert_serves_no_keys(outvoted)
+
+    def test_a_former_password_works_only_for_the_status_and_backups_of_the_outvoted_member(self):
+        self.restore(has_users=True)
+        first, _, outvoted = self.start_all()
+        self.assertEqual(0, eventually(lambda: etcdctl(outvoted.endpoint, "--user=root:old", "snapshot", "save",
+                                                       self.folder / "saved"))[0])
+        http = HttpClient(self, outvoted.endpoint)
+        self.assertEqual(503, http.attempt("auth/authenticate", {"name": "root", "password": "new"})[0])
+        token = {"Authorization": http.call("auth/authenticate", name="root", password="old")["token"]}
+        self.assertEqual(401, HttpClient(self, first.endpoint).request("GET", "/keys/key", None, token)[0])
+        status = json.loads(http.request("POST", "/v3/maintenance/status", "{}", token)[1])
+        removal = json.dumps({"ID": status["leader"]})
+        self.assertEqual(503, http.request("POST", "/v3/cluster/member/remove", removal, token)[0])
+
     def test_two_members_that_differ_wait_for_the_third(self):
+        self.restore()
         first, late, other = self.cluster.members
         for member in first, other:
             member.start(wait=False)

@@ -100,6 +100,8 @@ void Host::execute(Effects effects) {
   wake_at_ = effects.wake_at;
   loop_.run_at(*this, wake_at_);
   if (!effects.log_lines.empty()) executors_->logger.log(effects.log_lines);
+  if (effects.outvoted) executors_->supervisor.member_outvoted();
+  if (failed_) return;
   if (effects.log_loss == LogLoss::own) return storage_failed(port::outdated_error());
   if (effects.log_loss == LogLoss::of_leader) return storage_failed(port::diverged_error());
   if (effects.lacks_store) {
@@ -141,7 +143,8 @@ void Host::execute(Effects effects) {
   if (effects.stop_as_corrupt == Corruption::in_memory)
     storage_failed({"a key has changed in memory without a write", "check the machine's memory, and start again"});
   if (effects.stop_as_corrupt == Corruption::outvoted) {
-    storage_failed({"found data inconsistency with peers", port::replace_member, port::StorageError::Kind::damage});
+    storage_failed({"found data inconsistency with peers", "start the member again, and --auto-rejoin replaces it",
+                    port::StorageError::Kind::damage});
   }
 }
 

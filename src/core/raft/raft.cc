@@ -268,10 +268,10 @@ void Raft::step_down(Instant now, MemberId successor, Resignation cause, Output&
   state_->election_deadline = state_->election_deadline + state_->config.election_timeout * 2;
 }
 
-void Raft::abstain(Instant now, bool abstains, Output& out) {
+void Raft::abstain(Instant now, Output& out) {
   state_->now = now;
-  state_->abstains = abstains;
-  if (!abstains || state_->role == Role::follower) return;
+  state_->abstains = true;
+  if (state_->role == Role::follower) return;
   if (state_->role == Role::leader) {
     out.resignations.push_back(Resignation::damaged);
     hand_over_to_best(*state_, out);

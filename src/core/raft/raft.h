@@ -147,8 +147,8 @@ class Raft {
   /// Ends this leadership at once. `successor` is told to campaign, although it may lack entries. This member lets the
   /// others campaign first, because it would win with its longer log. Requires: it leads.
   void step_down(Instant now, MemberId successor, Resignation cause, Output& out);
-  /// While it abstains, this member does not campaign. If it leads, it steps down at once.
-  void abstain(Instant now, bool abstains, Output& out);
+  /// From now on, this member does not campaign. If it leads, it steps down at once.
+  void abstain(Instant now, Output& out);
   /// The best of `candidates` to lead next, or 0 if there is none. See choose_successor() in handover.h.
   MemberId choose_successor(Instant now, const std::vector<MemberId>& candidates) const;
   void rate(Instant now, MemberId peer, const Rating& rating);

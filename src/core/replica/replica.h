@@ -52,6 +52,7 @@ class Replica {
   const mvcc::QuotaUsage& quota_usage() const { return parts_.quotas.usage(); }
   bool is_memory_full(std::uint64_t more_bytes = 0) const { return state_.is_memory_full(more_bytes); }
   bool differs() const { return state_.differs(); }
+  bool is_outvoted() const { return state_.standing == Standing::outvoted; }
   bool has_store() const { return state_.has_store; }
   /// Whether an exit now would leave the cluster without a leader, although a transfer may prevent that.
   bool is_resigning() const { return parts_.transfers.is_resigning() || raft().transferee() != MemberId(); }

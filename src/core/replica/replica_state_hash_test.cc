@@ -276,6 +276,9 @@ TEST_CASE("members that differ at their start serve nothing until a majority dec
     CHECK(cluster.leader() == first);
     CHECK(serving(cluster).empty());
     CHECK((cluster.at(1).serves && !cluster.at(1).is_corrupt && !cluster.at(3).is_corrupt));
+    const LogIndex last = cluster.at(1).replica.raft().last_index();
+    cluster.run(Duration::seconds(300));
+    CHECK(cluster.at(1).replica.raft().last_index().value() - last.value() < 10);
     cluster.restart(2);
     cluster.run(Duration::seconds(3));
     CHECK(serving(cluster) == std::set<std::uint64_t>{1, 2});
@@ -284,23 +287,28 @@ TEST_CASE("members that differ at their start serve nothing until a majority dec
   }
 }
 
-TEST_CASE("one of two members that differ serves once the other is removed") {
-  Config config = checking_at_start();
-  config.data_id = DataId(1);
-  Cluster cluster(2, config);
-  cluster.begin();
-  Writer{cluster}.put_some(10);
-  for (const std::uint64_t n : {1, 2}) cluster.crash(n);
-  drop_put(cluster, 2, "k7");
-  for (const std::uint64_t n : {1, 2}) cluster.restart(n);
-  cluster.post(1, PeerConnected{MemberId(2)});
-  cluster.run(Duration::seconds(10));
-  CHECK(serving(cluster).empty());
-  etcdserverpb::MemberRemoveRequest request;
-  request.set_id(2);
-  CHECK(!error_of(cluster, 1, kv::Method::member_remove, encoded(request)));
-  cluster.run(Duration::seconds(3));
-  CHECK(!error_of(cluster, 1, kv::Method::range, testing::range("k7")));
+TEST_CASE("one of two members that differ serves once the other is removed, whichever leads") {
+  for (const std::uint64_t first : {1, 2}) {
+    Config config = checking_at_start();
+    config.data_id = DataId(1);
+    Cluster cluster(2, config);
+    cluster.begin();
+    Writer{cluster}.put_some(10);
+    cluster.run(Duration::milliseconds(200));
+    for (const std::uint64_t n : {1, 2}) cluster.crash(n);
+    drop_put(cluster, 2, "k7");
+    cluster.config(first).advances_first_election = true;
+    for (const std::uint64_t n : {1, 2}) cluster.restart(n);
+    for (const std::uint64_t n : {1, 2}) cluster.post(n, PeerConnected{MemberId(3 - n)});
+    cluster.run(Duration::seconds(10));
+    CHECK(serving(cluster).empty());
+    CHECK(cluster.leader() == first);
+    etcdserverpb::MemberRemoveRequest request;
+    request.set_id(2);
+    CHECK(!error_of(cluster, 1, kv::Method::member_remove, encoded(request)));
+    cluster.run(Duration::seconds(3));
+    CHECK(!error_of(cluster, 1, kv::Method::range, testing::range("k7")));
+  }
 }
 
 TEST_CASE("a start beside healthy peers waits for no timer, and a member without a verdict never serves") {

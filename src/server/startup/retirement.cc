@@ -36,6 +36,11 @@ void Retirement::member_failed(const port::StorageError& error) {
   ports_.supervisor.member_failed(error);
 }
 
+void Retirement::member_outvoted() {
+  if (const port::StorageStatus marked = mark(storage::outvoted_path); !marked)
+    ports_.host.storage_failed(marked.error());
+}
+
 void Retirement::member_removed() {
   has_left_damaged_ = has_asked_;
   const port::StorageStatus marked =

@@ -40,6 +40,7 @@ class Retirement final : public port::Supervisor, public port::Task {
   bool has_left_damaged() const { return has_left_damaged_; }
   void member_ready() override { ports_.supervisor.member_ready(); }
   void member_failed(const port::StorageError& error) override;
+  void member_outvoted() override;
   void member_removed() override;
   void run() override;
 

@@ -268,8 +268,10 @@ void Repairs::see_verdict() {
                ? machine.get() != &victim()
                : !suspects_.contains(machine->id()) || (machine->is_ready() && machine->status().differs);
   };
+  // While a sound member lags, the victim is only tied.
+  const bool has_verdict = !is_outvoted_ || (!victim().is_down() && victim().replica().is_outvoted());
   const bool has_alarms = is_at_start || alarmed == suspects_;
-  if (must_stop ? has_stopped : has_alarms && std::ranges::all_of(machines_, has_found_out)) {
+  if (must_stop ? has_stopped : has_alarms && has_verdict && std::ranges::all_of(machines_, has_found_out)) {
     counts_.add(is_outvoted_ ? majority_mark : tie_mark, 1);
     counts_.add(start_mark, is_at_start);
     cause_ = outvoted_mark;
@@ -317,7 +319,14 @@ void Repairs::see_exclusion() {
   if (!Disks::has_corrupt_row(victim().replica())) return end();
   if (is_outvoted_ && victim().status().is_leader) return fail("it leads, although it is outvoted");
   if (!victim().status().differs) return fail("it serves again with its corrupt state");
-  if (check_sides() && has_taken(plan_.election_timeout * 2)) end();
+  if (!check_sides() || !has_taken(plan_.election_timeout * 2)) return;
+  if (!is_outvoted_) return end();
+  nemesis_at(victim_).suffer(Kill{victim_});
+  await(&Repairs::see_restart, "the outvoted member runs again");
+}
+
+void Repairs::see_restart() {
+  if (!victim().is_down()) end();
 }
 
 void Repairs::count(Counts& counts) const {

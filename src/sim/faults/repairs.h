@@ -51,6 +51,7 @@ class Repairs final : private FaultContext, private port::Task {
   bool check_sides();
   void tempt_victim();
   void see_exclusion();
+  void see_restart();
   void see_replacement();
 
   /// Whether all listed members serve under one leader. Sets `leader_`.

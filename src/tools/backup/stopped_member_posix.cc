@@ -96,7 +96,14 @@ Printed save_whole(const server::Configuration& configuration, const SnapshotTar
   std::unique_ptr<PosixFiles> data;
   auto member = read_for_snapshot(configuration, data, progress);
   if (!member) return member.error();
-  return save_to(target, member.value(), progress);
+  Printed saved = save_to(target, member.value(), progress);
+  if (saved && data->exists(storage::outvoted_path)) {
+    saved.value().text +=
+        "But a majority of the cluster had other data than this member. Take it only if you know that its data is "
+        "right.\n";
+  }
+  if (saved) saved.value().json.flag("outvoted", data->exists(storage::outvoted_path));
+  return saved;
 }
 
 /// Saves the state in the engine's file `base`, or none if that is empty, with the entries that continue it. The

@@ -152,6 +152,8 @@ class Supervisor {
   /// The member serves clients.
   virtual void member_ready() {}
   virtual void member_failed(const StorageError& error) = 0;
+  /// A majority has another state. Each later start must know that.
+  virtual void member_outvoted() {}
   /// The member was removed from its cluster. It may finish its pending replies, and is not started again.
   virtual void member_removed() = 0;
 };

@@ -127,6 +127,7 @@ struct Recovered {
   raft::Recovered log;
   /// The last checkpoint. Without one, the state is rebuilt from the log alone, which then starts at its first entry.
   std::optional<Image> image;
+  bool is_outvoted = false;  ///< A former run has emitted Effects::outvoted.
 };
 
 }  // namespace metastore

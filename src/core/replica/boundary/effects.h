@@ -176,9 +176,11 @@ struct Effects {
   std::vector<LogLine> log_lines;      ///< In order. Not part of the hash, like the causes below.
   std::vector<raft::Resignation> resignations;
   std::optional<AwayCause> away_cause;
+  bool outvoted = false;            ///< A majority has another state. Store that first, for Recovered::is_outvoted.
   std::vector<RequestId> executed;  ///< Requests that are done, but whose responses are still to come.
   bool operator==(const Effects&) const = default;
   // No decision depends on log_lines, resignations, away_cause and executed.
+  // Left out, so that kept traces still have their digests: outvoted.
   METASTORE_FIELDS(log_writes, messages, replies, chunks, stream_ends, password_checks, checkpoint, image_steps,
                    backup_steps, defragment, fetches, peers, serve, leave, stop_as_corrupt, lost_record, log_loss,
                    lacks_store, wake_at, log_reads, send_away, stale_watches, reports);

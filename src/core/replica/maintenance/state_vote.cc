@@ -12,6 +12,9 @@
 namespace metastore {
 namespace {
 
+/// A pending member asks at a new point after each election timeout.
+constexpr std::uint64_t points_before_warning = 5;
+
 LogLine difference_line(Standing standing, const std::set<MemberId>& differing) {
   std::string peers;
   for (const MemberId id : differing) peers += (peers.empty() ? "" : ",") + raft::describe(id);
@@ -55,7 +58,10 @@ void StateVote::on_point(Instant now, LogIndex index, std::uint64_t hash) {
   newest_ = index;
   asks_at_ = now;
   // A peer has no hash at this point if it has restarted since, or has installed a snapshot.
-  marks_at_ = now + (is_pending_ ? state_.config.election_timeout : state_.config.request_timeout());
+  // A tie can last for days. The points must not fill the log, or the missing member would need a snapshot.
+  const Duration tied_for = now - std::min(differs_since_, now);
+  marks_at_ =
+      now + (is_pending_ ? state_.config.election_timeout : std::max(state_.config.request_timeout(), tied_for));
 }
 
 void StateVote::on_hash(MemberId from, const StateHash& hash) {
@@ -73,18 +79,25 @@ void StateVote::respond(LogIndex index, Point& point) {
 }
 
 void StateVote::on_replaced() {
-  points_.clear();
+  points_.erase(points_.begin(), points_.upper_bound(state_.applied_index));
   judged_ = state_.applied_index;
   newest_ = LogIndex();
   differing_.clear();
   differs_since_ = Instant::never();
-  proposed_ = {};
+  // The log can no longer show what has become of that proposal.
+  calls_.waiting.take(proposed_);
   marks_at_ = Instant::from_nanoseconds(0);
 }
 
 bool StateVote::run(Instant now, Effects& effects) {
   if (is_agreed() && !is_alarmed()) return false;
   const Standing before = state_.standing;
+  if (before == Standing::outvoted) {
+    settle(now, before, effects);
+    return false;
+  }
+  // A change of the members counts for Raft before it is committed. It may still be undone, so it decides nothing here.
+  if (state_.raft.conf_index() > state_.applied_index) return false;
   if (state_.raft.conf_state().voters == std::vector{state_.config.member}) {
     settle(now, Standing::agreed, effects);
     return false;
@@ -108,7 +121,7 @@ void StateVote::judge(Instant now, Effects& effects) {
     }
     const std::optional<std::uint64_t> majority = majority_hash(point.hashes, state_.raft.conf_state().voters);
     // After members have diverged, one that still serves may be about to stop.
-    const bool is_vouched = is_served && state_.standing != Standing::outvoted && (differing_.empty() || !is_alarmed());
+    const bool is_vouched = is_served && (differing_.empty() || !is_alarmed());
     if (!majority.has_value() && !is_vouched) continue;
     judged_ = next->first;
     differs_since_ = Instant::never();
@@ -121,13 +134,12 @@ void StateVote::judge(Instant now, Effects& effects) {
 void StateVote::settle(Instant now, Standing standing, Effects& effects) {
   if (!std::exchange(is_pending_, false) && standing == state_.standing) return;
   state_.standing = standing;
-  state_.raft.abstain(now, standing == Standing::outvoted, state_.raft_output);
-  if (standing != Standing::agreed) {
-    effects.log_lines.push_back(difference_line(standing, differing_));
-    if (standing == Standing::outvoted && state_.config.replaces_members)
-      effects.stop_as_corrupt = Corruption::outvoted;
-    return;
+  if (standing == Standing::outvoted) {
+    state_.raft.abstain(now, state_.raft_output);
+    effects.outvoted = true;
+    if (state_.config.replaces_members) effects.stop_as_corrupt = Corruption::outvoted;
   }
+  if (standing != Standing::agreed) return effects.log_lines.push_back(difference_line(standing, differing_));
   effects.log_lines.push_back({LogLevel::info, "initial corruption checking passed; no corruption", {}});
   for (auto& [index, point] : points_) respond(index, point);
 }
@@ -146,6 +158,12 @@ void StateVote::ask(Instant now, Effects& effects) {
   }
   if (now >= marks_at_ && !calls_.waiting.contains(proposed_)) {
     marks_at_ = now + config.heartbeat_interval;
+    if (is_pending_ && ++points_asked_ == points_before_warning) {
+      effects.log_lines.push_back(
+          {LogLevel::warn,
+           "serving no clients until a peer that serves, or a majority, has the same data; start the missing members",
+           {}});
+    }
     proposed_ = proposals_.propose_own(now, kv::encode_state_hash_point(state_.next_proposal_id()), effects);
   }
   const auto point = points_.find(newest_);

@@ -7,6 +7,7 @@
 //
 //   agreed    A majority of the voters has this hash, or a member that serves has it.
 //   outvoted  A majority has another hash. The member serves no keys and does not lead. It still votes and replicates.
+//             This verdict is final, also after a restart. So the member shows its hash no more, and causes no tie.
 //   tied      Neither, and a hash has differed for an election timeout. The member serves no keys, and compares again.
 //
 // It is safe because each member that serves has the state of some majority, and two majorities overlap. Members that
@@ -45,7 +46,7 @@ class StateVote {
         changes_(changes),
         leader_(leader),
         judged_(state.raft.commit_index()),
-        is_pending_(state.config.corruption_checks.at_start) {}
+        is_pending_(state.config.corruption_checks.at_start || state.differs()) {}
 
   /// Whether the start has had no verdict yet. The member accepts no clients until then.
   bool is_pending() const { return is_pending_; }
@@ -90,8 +91,9 @@ class StateVote {
   Instant marks_at_ = Instant::from_nanoseconds(0);
   Instant asks_at_ = Instant::from_nanoseconds(0);
   Instant ends_at_ = Instant::never();  ///< The wait for a baseline.
+  std::uint64_t points_asked_ = 0;      ///< Since the start.
   METASTORE_FIELDS(points_, judged_, newest_, is_pending_, differing_, differs_since_, proposed_, marks_at_, asks_at_,
-                   ends_at_);
+                   ends_at_, points_asked_);
 };
 
 }  // namespace metastore

@@ -27,6 +27,7 @@ void Logins::on_checked(Instant now, const PasswordChecked& checked, Effects& ef
   if (!awaits(key)) return;
   if (checked.auth_revision != state_.accounts().revision()) return check(key, effects);
   if (checked.error.has_value()) return refuse(key, *checked.error, effects);
+  if (state_.differs()) return accept_only_here(now, checked, effects);
   if (checked.token_digest.empty()) return accept(key, effects);
   if (const Limit limit = proposals_.overload(1)) {
     effects.log_lines.push_back(limit_line(limit));
@@ -45,6 +46,13 @@ void Logins::on_applied(Waiting::Key key, const Result<Bytes>& reply, Effects& e
   refuse(key, reply.error(), effects);
 }
 
+void Logins::accept_only_here(Instant now, const PasswordChecked& checked, Effects& effects) {
+  // Each member would take a JWT.
+  if (checked.token_digest.empty()) return refuse(checked.login, ErrorCode::differs, effects);
+  state_.applier->tokens().issue(checked.token_digest, users_[checked.login], now);
+  accept(checked.login, effects);
+}
+
 void Logins::accept(Waiting::Key key, Effects& effects) {
   const Bytes response = kv::build_message([&](auto& out) {
     kv::write_header(out, state_.header(), state_.store().current_revision());
@@ -59,6 +67,8 @@ void Logins::refuse(Waiting::Key key, ErrorCode error, Effects& effects) {
     effects.log_lines.push_back({LogLevel::warn,
                                  "invalid authentication was requested",
                                  {{"user", users_[key]}, {"error", std::string(text(error))}}});
+    // The client then tries its next endpoint, which may know the password.
+    if (state_.differs()) error = ErrorCode::differs;
   }
   users_.erase(key);
   calls_.answer(key, error, effects);

@@ -31,6 +31,8 @@ class Logins {
  private:
   void check(Waiting::Key key, Effects& effects);
   /// The response has the applied index in place of the token, which is made outside.
+  /// The passwords of a member that differs may be wrong, so its token must work at no other member.
+  void accept_only_here(Instant now, const PasswordChecked& checked, Effects& effects);
   void accept(Waiting::Key key, Effects& effects);
   void refuse(Waiting::Key key, ErrorCode error, Effects& effects);
 

@@ -51,6 +51,10 @@ ReplicaState::ReplicaState(const Config& config_, Recovered recovered, Instant n
     raft.on_applied(applied_index, applied_index);
   }
   lessor().set_note_interval(config.lease_note_interval());
+  if (recovered.is_outvoted) {
+    standing = Standing::outvoted;
+    raft.abstain(now, raft_output);
+  }
 }
 
 bool ReplicaState::is_learner() const {
@@ -75,14 +79,19 @@ std::optional<ErrorCode> ReplicaState::refusal_for_difference(const kv::Request&
   if (!differs()) return std::nullopt;
   switch (request.method()) {
     case status:
-    case alarm:
     case hash:
     case hash_kv:
     case member_list:
-    case member_remove:
     case authenticate:
     case auth_status:
       return std::nullopt;
+    // Its users may be wrong too. So it changes the cluster only where no other member can.
+    case alarm:
+      if (get_as<kv::AlarmRequest>(request.body()).action == kv::AlarmAction::get) return std::nullopt;
+      return ErrorCode::differs;
+    case member_remove:
+      if (standing == Standing::tied) return std::nullopt;
+      return ErrorCode::not_executed;
     case put:
     case delete_range:
     case txn:

@@ -6,6 +6,17 @@
 
 namespace metastore::sim {
 
+void DifferenceOracle::fail(const std::string& what) {
+  subject_.verdict.fail({Oracle::finds_damage, subject_.world.now(),
+                         "member " + std::to_string(subject_.machine) + " differs from its peers, " + what});
+}
+
+void DifferenceOracle::on_booted() {
+  key_calls_.clear();
+  if (outvoted_.is_known() && outvoted_ == subject_.replica().config().data_id && !subject_.replica().differs())
+    fail("and has forgotten that at its restart");
+}
+
 void DifferenceOracle::on_input(const Input& input) {
   if (!subject_.replica().differs()) return;
   const auto* request = get_if<ClientRequest>(&input.event);
@@ -17,10 +28,7 @@ void DifferenceOracle::on_input(const Input& input) {
 
 void DifferenceOracle::on_turn(const ReplicaStatus& status, const Effects& effects) {
   if (!status.differs) return key_calls_.clear();
-  const auto fail = [this](const std::string& what) {
-    subject_.verdict.fail({Oracle::finds_damage, subject_.world.now(),
-                           "member " + std::to_string(subject_.machine) + " differs from its peers, " + what});
-  };
+  if (effects.outvoted) outvoted_ = subject_.replica().config().data_id;
   if (!subject_.plan.ends_with_corruption && !subject_.plan.is_scripted) fail("although no state was corrupted");
   const auto is_served = [this](const Reply& reply) {
     return key_calls_.contains(reply.id) && holds_alternative<Bytes>(reply.result);
