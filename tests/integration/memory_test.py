@@ -302,6 +302,8 @@ class Limited(unittest.TestCase):
         for _ in range(65):
             self.assertTrue(self.calls(1, 1000, b"Lease/LeaseGrant", b"\x08\xff\x7f"))
         self.assertTrue(self.put_long_keys(range(3000), 4000))
+        # A start weighs the checkpoint, and a stop writes none.
+        self.assertEqual(etcdctl(self.server.endpoint, "defrag", "--command-timeout=60s", seconds=70)[0], 0)
         self.server.terminate()
         self.server.arguments.append("--memory-limit=32MiB")
         self.assertEqual(self.server.start(wait=False).process.wait(60), 1)
