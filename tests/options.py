@@ -33,3 +33,5 @@ DESCRIPTORS = f"{BUILD}/tests/integration/rpc.descriptors"
 ETCD = path_option("--etcd", shutil.which(f"{ROOT}/build/etcd/usr/bin/etcd") or shutil.which("etcd") or "etcd")
 # A released metastore, for the tests of mixed clusters.
 OLDER = path_option("--older")
+# For a program that gets an environment of its own.
+MUTANT = os.environ.get("METASTORE_MUTANT", "")

@@ -238,7 +238,7 @@ class DefaultDirectory(Case):
         self.assertFalse(ours.exists())
 
         shutil.copytree(etcds, ours)
-        for command in member.command(), (METASTORE, "preflight", "--name=m1"):
+        for command in (METASTORE, "preflight", "--name=m1"), member.command():
             self.assertIn("both m1.metastore and m1.etcd hold a member; choose one with --data-dir", refusal(*command))
         member.environment = {"ETCD_DATA_DIR": "m1.etcd"}
         member.start()

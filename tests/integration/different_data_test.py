@@ -16,22 +16,16 @@ DIFFERS = "this member's data differs from its peers'"
 
 class DifferentData(unittest.TestCase):
     def restore(self, *more_flags, has_users=False):
-        """The first two members get the newer of two files. In each file, root's password is the key's value."""
-        self.folder = Path(self.enterContext(temporary_directory(prefix="metastore-test-")))
-        with Server(METASTORE, ["--bcrypt-cost=4"]) as source:
-            def run(*words, stdin=""):
-                self.assertEqual(0, etcdctl(source.endpoint, *user, *words, stdin=stdin)[0])
+        """The first two members get the file "new", and the third gets "old".
 
-            user = []
-            for words in (("user", "add", "root:old"), ("auth", "enable")) if has_users else ():
-                run(*words)
-            for value in "old", "new":
-                if has_users:
-                    user = ["--user=root:old"]
-                    run("user", "passwd", "root", "--interactive=false", stdin=value + "\n")
-                    user = ["--user=root:" + value]
-                run("put", "key", value)
-                run("snapshot", "save", self.folder / value)
+        The name of a file is also the value of its key, and root's password."""
+        self.folder = Path(self.enterContext(temporary_directory(prefix="metastore-test-")))
+        for value in "old", "new":
+            users = [("user", "add", "root:" + value), ("auth", "enable")] if has_users else []
+            user = ["--user=root:" + value] if has_users else []
+            with Server(METASTORE, ["--bcrypt-cost=4"]) as source:
+                for words in ("put", "key", value), *users, (*user, "snapshot", "save", self.folder / value):
+                    self.assertEqual(0, etcdctl(source.endpoint, *words)[0])
         self.cluster = Cluster(METASTORE, arguments=["--limits=state_hash_entries=10", *more_flags])
         self.addCleanup(self.cluster.__exit__)
         for member, file in zip(self.cluster.members, ["new", "new", "old"], strict=True):

@@ -55,11 +55,13 @@ class OlderEtcd(unittest.TestCase):
             HttpClient(self, self.enterContext(member).endpoint).put_all(["k"])
             member.terminate()
             self.assertIn(installer, refusal("preflight"))
-            self.assertRegex(refusal(), installer + ".*To insist, move")
+            member.binary = METASTORE
+            self.assertRaisesRegex(AssertionError, "exited with 1", member.start)
+            self.assertRegex(member.log(), installer + ".*To insist, move")
             self.assertTrue(Path(member.data_directory, "member/snap/db").exists())
 
         usual = Path(member.data_directory)
-        member.binary, member.data_directory = METASTORE, str(usual.rename(usual.with_name("moved")))
+        member.data_directory = str(usual.rename(usual.with_name("moved")))
         member.start().terminate()
         member.data_directory = str(Path(member.data_directory).rename(usual))
         self.assertIn("check the installer", member.start().log())

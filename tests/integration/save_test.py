@@ -16,7 +16,7 @@ from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Cluster, Server, etcd_programs, etcdctl, free_ports, ids, small_disk
 from tests.integration.switchboard import Switchboard
 from tests.leftovers import temporary_directory
-from tests.options import ETCD, METASTORE
+from tests.options import ETCD, METASTORE, MUTANT
 from tests.waiting import wait_until
 
 PATIENT = ["--command-timeout=60s", "--dial-timeout=60s"]
@@ -41,8 +41,8 @@ class Save(unittest.TestCase):
         self.folder = Path(self.enterContext(temporary_directory()))
 
     def snapshot(self, *words, status=0, warns=False, **variables):
-        done = subprocess.run([METASTORE, "snapshot", *words, "-wjson"], cwd=self.folder, env=variables, text=True,
-                              capture_output=True, check=False)
+        done = subprocess.run([METASTORE, "snapshot", *words, "-wjson"], cwd=self.folder, text=True,
+                              env={"METASTORE_MUTANT": MUTANT, **variables}, capture_output=True, check=False)
         self.assertEqual(done.returncode, status, done.stderr)
         return done.stderr if status or warns else json.loads(done.stdout)
 

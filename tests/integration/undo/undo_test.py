@@ -15,7 +15,7 @@ from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports, version_of
 from tests.integration.switchboard import Switchboard
 from tests.leftovers import temporary_directory
-from tests.options import ETCD, METASTORE
+from tests.options import ETCD, METASTORE, MUTANT
 from tests.waiting import wait_until
 
 PASSWORD = "pass:word"
@@ -49,7 +49,8 @@ class Undo(unittest.TestCase):
     def launch(self, *flags, **variables):
         return subprocess.Popen([METASTORE, "undo", *flags], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                                 stderr=subprocess.STDOUT, text=True,
-                                env={"ETCDCTL_ENDPOINTS": self.server.endpoint, **variables})
+                                env={"ETCDCTL_ENDPOINTS": self.server.endpoint, "METASTORE_MUTANT": MUTANT,
+                                     **variables})
 
     def undo(self, *flags, status=0, **variables):
         with self.launch(*flags, **variables) as process:
