@@ -21,10 +21,10 @@ class Access {
   void on_permitted(RequestId stream, const auth::Caller& caller);
   void close(RequestId stream);
 
+  bool is_on() const { return accounts_ != nullptr && accounts_->is_enabled(); }
   /// Whether the watcher may get the events of all its keys.
   bool permits_all(Watcher& watcher) const {
-    return accounts_ == nullptr || !accounts_->is_enabled() || watcher.permitted_at == accounts_->revision() ||
-           renew(watcher);
+    return !is_on() || watcher.permitted_at == accounts_->revision() || renew(watcher);
   }
   /// The watcher is about to get an event of this key.
   void on_event(Watcher& watcher, BytesView key) {

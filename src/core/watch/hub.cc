@@ -257,11 +257,12 @@ void Hub::offer(const mvcc::Store& store, mvcc::Record record) {
   const Revision revision = record.mod_revision();
   std::optional<Batches::Offer> plain;
   std::optional<Batches::Offer> with_previous;
+  const bool has_users = access_.is_on();
   watchers_.index().visit(record.key(), [&](Watcher& watcher) {
     if (watcher.state != WatcherState::live || !watcher.wants(record, revision)) return;
     // Only previous values can be missing, so watchers without prev_kv do not wait.
     if (watcher.prev_kv && awaits_values_) return;
-    access_.on_event(watcher, record.key());
+    if (has_users) access_.on_event(watcher, record.key());
     std::optional<Batches::Offer>& event = watcher.prev_kv ? with_previous : plain;
     if (!event.has_value()) {
       event = batches_.offer(

@@ -48,13 +48,13 @@ struct Watcher {
   /// All earlier events were sent or not wanted. While the watcher is live and has a batch, `next` is the batch's first
   /// revision.
   Revision next;
-  std::uint64_t permitted_at = 0;  ///< An auth revision at which its user may read the whole range.
   Batch batch = Batch::empty;
   WatcherState state = WatcherState::live;
   bool is_compacted = false;  ///< It can no longer get all its events; its cancellation is due.
   bool no_put = false;
   bool no_delete = false;
   bool prev_kv = false;
+  std::uint64_t permitted_at = 0;  ///< An auth revision at which its user may read the whole range.
 
   mvcc::KeyRange range() const { return {key, range_end}; }
   /// Requires: `record` is in its range, and of this revision.
