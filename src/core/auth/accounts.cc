@@ -70,7 +70,8 @@ Done Accounts::commit(Names& changed, BytesView name) {
 
 std::uint64_t Accounts::password_revision(BytesView name) const {
   const std::uint64_t* const known = find_in(password_revisions_, name);
-  return known != nullptr ? *known : loaded_revision_;
+  if (known != nullptr) return *known;
+  return users_.contains(name) ? loaded_revision_ : revision_;
 }
 
 Done Accounts::commit_password(BytesView name) {

@@ -51,8 +51,8 @@ class Accounts {
   /// Whether any role has such a range.
   bool has_empty_start() const;
   std::uint64_t hash() const;
-  /// Whether the caller is a user whose password may have changed since its login. Only this member knows that, so no
-  /// entry may depend on it. After a start, each password counts as set at the loaded revision.
+  /// Whether the caller's user is deleted, or may have got a new password since the login. Only this member knows the
+  /// latter, so no entry may depend on it. After a start, each password counts as set at the loaded revision.
   bool is_outdated(const Caller& caller) const {
     return caller.kind == Caller::Kind::user && caller.proven_at < revision_ &&
            caller.proven_at < password_revision(caller.name.view());

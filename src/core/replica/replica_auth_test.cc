@@ -265,6 +265,19 @@ TEST_CASE("a password is checked again if users change before its token is issue
         ErrorCode::invalid_auth_token);
 }
 
+TEST_CASE("a JWT is invalid once its user is deleted, also if a new password had ended it before") {
+  for (const bool changes_password : {false, true}) {
+    Secured cluster;
+    cluster.enable();
+    const std::uint64_t leader = cluster.leader();
+    const auth::Caller jwt = auth::Caller::user("alice", cluster.at(leader).replica.accounts().revision());
+    CHECK(!cluster.call(leader, kv::Method::user_get, two_texts("alice"), jwt));
+    if (changes_password) REQUIRE(!cluster.call(leader, kv::Method::user_change_password, two_texts("alice")));
+    REQUIRE(!cluster.call(leader, kv::Method::user_delete, two_texts("alice")));
+    CHECK(cluster.call(leader, kv::Method::lease_leases, {}, jwt) == ErrorCode::invalid_auth_token);
+  }
+}
+
 TEST_CASE("a token manages nothing after its user has got a new password, also at a member that lags") {
   Secured cluster;
   cluster.enable();

@@ -255,14 +255,13 @@ Ruling AccessModel::change_user(Method method, const std::string& user, const st
     if (method == Method::user_delete) users_.erase(user);
   }
   ++revision_;
-  if (method == Method::user_add || method == Method::user_change_password) password_revisions_[user] = revision_;
+  if (method != Method::user_grant_role && method != Method::user_revoke_role) password_revisions_[user] = revision_;
   return std::nullopt;
 }
 
 bool AccessModel::has_newer_password(const Principal& principal) const {
   const auto found = password_revisions_.find(principal.user);
-  return users_.contains(principal.user) && found != password_revisions_.end() &&
-         principal.auth_revision < found->second;
+  return found != password_revisions_.end() && principal.auth_revision < found->second;
 }
 
 Ruling AccessModel::change_role(Method method, const std::string& role, BytesView message) {

@@ -69,7 +69,7 @@ class AccessModel {
   Ruling execute(kv::Method method, BytesView message);
   /// The user of a token that was issued and not revoked.
   std::optional<std::string> user_of(BytesView digest) const;
-  /// Whether the user was added or got a new password after the principal's revision.
+  /// Whether the user was added, deleted or given a new password after the principal's revision.
   bool has_newer_password(const Principal& principal) const;
 
  private:
