@@ -25,7 +25,7 @@ FEATURES = {
     "changes of members": ["member_changes"],
     "leader transfers": ["successions"],
     "automatic rejoin": ["auto_rejoin"],
-    "upgrades": ["older_boots"],
+    "upgrades": ["downgraded_boot"],
     "conversions": ["conversions"],
     "crashes": ["faults"],
     "partitions": ["cuts"],

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "core/kv/command.h"
 #include "core/kv/message.h"
 #include "core/replica/cluster_driver_test.h"
 
@@ -172,19 +173,25 @@ TEST_CASE("an anonymous watch ends at its first event after authentication is en
   CHECK(cluster.at(leader).stream_ends == std::vector<StreamEnd>{{Watched::stream, ErrorCode::stopped}});
 }
 
-TEST_CASE("users cannot be added until all members know their commands") {
-  Secured cluster;
-  const std::uint64_t old = cluster.follower();
-  for (const bool is_upgraded : {false, true}) {
-    cluster.crash(old);
-    cluster.config(old).version = is_upgraded ? published_version() : "3.7.1";
-    cluster.restart(old);
-    cluster.begin();
-    const auto expected = is_upgraded ? std::nullopt : std::optional(ErrorCode::not_capable);
-    CHECK(cluster.call(cluster.leader(), kv::Method::user_add, two_texts("root")) == expected);
-    CHECK(cluster.call(cluster.leader(), kv::Method::authenticate, two_texts("root")) == ErrorCode::auth_not_enabled);
-    CHECK((cluster.at(cluster.leader()).replica.accounts().hash() != 0) == is_upgraded);
-  }
+TEST_CASE("a learner that has not started restricts no call on users, roles or keys") {
+  Config config = test_config();
+  config.strict_reconfig_check = false;
+  Secured cluster(config);
+  const std::uint64_t leader = cluster.leader();
+  etcdserverpb::MemberAddRequest learner;
+  learner.add_peerurls("http://learner:2380");
+  learner.set_islearner(true);
+  REQUIRE(!cluster.call(leader, kv::Method::member_add, encoded(learner)));
+  CHECK(!cluster.call(leader, kv::Method::role_add, two_texts("role")));
+  CHECK(!cluster.call(leader, kv::Method::user_add, two_texts("user")));
+  etcdserverpb::TxnRequest txn;
+  txn.add_success()->mutable_request_put()->set_key("a");
+  etcdserverpb::RangeRequest& interval = *txn.add_success()->mutable_request_range();
+  interval.set_key("a");
+  interval.set_range_end("z");
+  REQUIRE(!cluster.call(leader, kv::Method::txn, encoded(txn)));
+  const raft::Raft& raft = cluster.at(leader).replica.raft();
+  CHECK(kv::decode_command(raft.entry(raft.last_index()).data.view())->rule == kv::TxnRule::unbounded);
 }
 
 TEST_CASE("a member that has not applied a login waits for it, with calls and with streams") {

@@ -29,15 +29,14 @@ Bytes large(const std::string& key, bool writes, int times = 2) {
   return encoded(txn);
 }
 
-Config few_at_once(CommandLevel level) {
+Config few_at_once() {
   Config config = testing::test_config();
   config.limits.txn_keys_at_once = 1'000;
-  config.version = published_version(level);
   return config;
 }
 
 struct Crowded : Driver {
-  explicit Crowded(CommandLevel level = CommandLevel::newest) : Driver(few_at_once(level)) {
+  Crowded() : Driver(few_at_once()) {
     checks_invariants = false;  // The check looks at every key, which takes too long in many steps.
     lead();
     std::vector<Event> puts;
@@ -105,14 +104,12 @@ TEST_CASE("large transactions do not pause for a slow disk") {
   CHECK(driver.answered(1, 41) == 40);
 }
 
-TEST_CASE("a transaction is unbounded once all members know that rule") {
-  for (const CommandLevel level : {CommandLevel::auth, CommandLevel::newest}) {
-    Crowded driver(level);
-    driver.turn({driver.request(1, kv::Method::txn, large("a", true, 51))});
-    driver.settle();
-    CHECK(driver.answered(1, 2) == (level == CommandLevel::newest));
-    CHECK((driver.error(1) == ErrorCode::txn_too_large) == (level == CommandLevel::auth));
-  }
+TEST_CASE("a transaction may examine more keys than the bounds of an unmarked entry allow") {
+  Crowded driver;
+  driver.turn({driver.request(1, kv::Method::txn, large("a", true, 51))});
+  driver.settle();
+  CHECK(driver.answered(1, 2) == 1);
+  CHECK(!driver.error(1));
 }
 
 TEST_CASE("the next large transaction waits for one that is applied after its call has timed out") {

@@ -69,10 +69,7 @@ bool Router::turns_away(RequestId id, Effects& effects) {
 }
 
 void Router::on_request(Instant now, const ClientRequest& client, Effects& effects) {
-  // The last member may have published its level a moment ago.
-  const bool may_be_capable = kv::is_auth(client.method) && !state_.can_change_accounts();
-  if (!state_.is_behind(client.caller) && !may_be_capable && !needs_current_password(client) &&
-      !state_.denies_on_arrival(now, client))
+  if (!state_.is_behind(client.caller) && !needs_current_password(client) && !state_.denies_on_arrival(now, client))
     return dispatch(now, client, effects);
   if (hold(now, client.id, client.deadline, effects)) calls_.admissions.add(client.id, client);
 }
@@ -173,14 +170,11 @@ void Router::propose(Instant now, const ClientRequest& client, const kv::Request
   if (caller.kind == auth::Caller::Kind::bad_token)
     return calls_.refuse(client.id, ErrorCode::invalid_auth_token, effects);
   if (state_.denies_on_arrival(now, client)) return calls_.refuse(client.id, ErrorCode::permission_denied, effects);
-  if (kv::is_auth(client.method) && !state_.can_change_accounts())
-    return calls_.refuse(client.id, ErrorCode::not_capable, effects);
   if (kv::command_size(client.method, client.message.size()) > limits.request_bytes_max) {
     return effects.replies.push_back({client.id, ErrorCode::request_too_large});
   }
-  // All other entries stay as the released versions know them, so that a member can go back to one.
-  const bool is_unbounded = txn != nullptr && kv::TxnBounds::may_refuse(*txn, limits.request_bytes_max) &&
-                            do_all_know(state_.members, CommandLevel::unbounded_txns);
+  // The bounds would not refuse any other txn, so its entry needs no mark.
+  const bool is_unbounded = txn != nullptr && kv::TxnBounds::may_refuse(*txn, limits.request_bytes_max);
   Bytes command = kv::encode_command(state_.next_proposal_id(), client.method, client.message.view(), caller,
                                      is_unbounded ? kv::TxnRule::unbounded : kv::TxnRule::bounded);
   Proposal proposal{

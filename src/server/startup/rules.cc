@@ -158,11 +158,10 @@ Decision decide_at_once(const Situation& situation) {
 
 // A process that listens has the answers of many members, and decides again whenever they change.
 
-/// The leader needs the version of every other member, and a member publishes that at its first start.
-std::string awaited_versions(const net::Roster& roster, const Peer& listed) {
+std::string awaited_start(const net::Roster& roster, const Peer& listed) {
   const auto unstarted = std::ranges::find_if(
       roster.peers, [&](const Peer& peer) { return peer.id != listed.id && !peer.data_id.is_known(); });
-  if (unstarted == roster.peers.end()) return "all other members to start with a version that has --auto-rejoin";
+  if (unstarted == roster.peers.end()) return "all other members to start as MetaStore";
   const std::string id = hexadecimal(unstarted->id.value());
   return "the learner or voter " + id + " at " + joined(unstarted->urls) +
          ", which has never started; start it, or remove it with 'etcdctl member remove " + id + "'";
@@ -172,7 +171,7 @@ std::string awaited_versions(const net::Roster& roster, const Peer& listed) {
 std::string awaited_after(std::optional<RejoinVerdict> verdict, const net::Roster& roster, const Peer& listed) {
   if (!verdict) {
     return "a call from the members, which list this URL; check --listen-peer-urls, names, firewalls and peer "
-           "certificates, and that they have a version with --auto-rejoin";
+           "certificates";
   }
   switch (*verdict) {
     case RejoinVerdict::proposed:
@@ -185,8 +184,8 @@ std::string awaited_after(std::optional<RejoinVerdict> verdict, const net::Roste
       return "another change of members to end";
     case RejoinVerdict::leader_lacks_flag:
       return "a leader with --auto-rejoin";
-    case RejoinVerdict::older_member:
-      return awaited_versions(roster, listed);
+    case RejoinVerdict::unstarted_member:
+      return awaited_start(roster, listed);
     case RejoinVerdict::no_learners_place:
       return "a free place for a learner; promote or remove one, or raise --max-learners";
     case RejoinVerdict::no_majority:

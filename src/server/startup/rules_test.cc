@@ -143,7 +143,7 @@ std::vector<Row> rows() {
       {14, flag().removed().is_listed_with_other_data(), ask},
       {14, flag().damaged().is_listed_anew().is_told(may_join, self), ask},
       {14, flag().hears(next, DataId(6), other, token), ask},
-      {14, flag().is_listed().is_told(RejoinVerdict::older_member, self), ask, "'etcdctl member remove 16'"},
+      {14, flag().is_listed().is_told(RejoinVerdict::unstarted_member, self), ask, "'etcdctl member remove 16'"},
       {14, flag().is_listed().is_told(RejoinVerdict::no_leader, self), ask, "the other voters must be a majority"},
       {14, flag().is_listed_anew().is_told(RejoinVerdict::no_leader, self), ask, "once without --auto-rejoin"},
       {14, flag().without_log().is_listed(), ask},

@@ -109,14 +109,7 @@ bool Checkup::applies(std::string_view section) {
   if (section == "[room]") return true;
   if (section == "[nested]") return plan.limits.txn_ops_max >= 8;
   if (section == "[pages]") return plan.uses_sockets;
-  if (section == "[no users]") {
-    // Users need the versions of all members. A member on an outdated copy can never publish its own.
-    const auto stays_unpublished = [this](const auto& machine) {
-      const Member* const listed = member().members().find(machine->id());
-      return !machine->is_admitted() && listed != nullptr && listed->version.empty();
-    };
-    return !plan.has_users() && plan.tuning.older_boots == 0 && std::ranges::none_of(machines_, stays_unpublished);
-  }
+  if (section == "[no users]") return !plan.has_users();
   // A leader gives a handover only one election timeout.
   if (machines_.size() > 1 && plan.has_slow_disks()) return false;
   // A drawn limit on the log can make a healthy member need a snapshot. The bound of a handover has no time for that.

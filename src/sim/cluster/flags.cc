@@ -51,7 +51,7 @@ server::MemberOptions options_of(const Plan& plan, const MemberSettings& setting
   options.config.token_ttl = plan.token_ttl;
   options.logins = {.trusts_common_names = true, .signed_token_ttl = plan.token_ttl};
   if (tuning.has_root_password) options.logins.root_password = "first password of " + options.config.name;
-  options.config.avoids_sick_members = tuning.avoids_sick_members && start.level == CommandLevel::newest;
+  options.config.avoids_sick_members = tuning.avoids_sick_members;
   options.config.has_eager_progress = tuning.has_eager_progress;
   options.config.heals_quota = tuning.heals_quota;
   if (start.machine != tuning.without_quotas) options.config.prefix_quotas = quota_rules_of(tuning);

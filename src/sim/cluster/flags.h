@@ -12,9 +12,6 @@
 
 namespace metastore::sim {
 
-/// The command level of release 0.4, to which a member can go back.
-inline constexpr CommandLevel previous_release = CommandLevel::replacements;
-
 struct Start {
   std::uint64_t machine = 0;
   bool founds = false;  ///< It is an initial member, and has no data.

@@ -7,9 +7,8 @@ namespace metastore::sim {
 
 server::Configuration Launcher::flags(const MemberSettings& settings) const {
   const Tuning& tuning = around_.plan.tuning;
-  CommandLevel level = machine_.boots() + 1 == tuning.downgraded_boot ? previous_release : CommandLevel::newest;
-  if (machine_.boots() < tuning.older_boots && !machine_.is_newcomer())
-    level = around_.plan.has_users() ? CommandLevel::auth : CommandLevel::first_release;
+  const CommandLevel level =
+      machine_.boots() + 1 == tuning.downgraded_boot ? CommandLevel::previous_release : CommandLevel::newest;
   server::Configuration flags = configuration_of(
       around_.plan, settings, {number_, !machine_.is_newcomer() && (tuning.rejoins || !disks_.has_data()), level});
   flags.advertise_peer_urls = {machine_.peer_url()};

@@ -115,7 +115,7 @@ Status<server::BootError> Machine::boot_member(const server::MemberOptions& opti
   subject_.files = &files();
   subject_.workers = workers_.view();
   subject_.steady_since = around_.world.now();
-  downgrades_ += options.config.version == published_version(previous_release);
+  downgrades_ += options.config.version == published_version(CommandLevel::previous_release);
   member_oracles_.on_booted(settings, boots_);
   transport_.open(member_->inbox(), *loop_);
   message_faults_.open(member_->peer_link());
@@ -424,8 +424,6 @@ void Machine::count(Counts& counts) const {
   }
   launcher_.count(counts);
   if (around_.plan.rollbacks > 0) counts.add("judged: copies, members that stopped as outdated", disks_.is_outdated());
-  const std::uint64_t older_boots = around_.plan.tuning.older_boots;
-  counts.add("fault: members upgraded", older_boots > 0 && boots_ > older_boots && !is_newcomer_);
   counts.add("fault: messages between members lost", messages().lost);
   counts.add("fault: messages between members repeated", messages().repeated);
   counts.add("fault: messages between members late", messages().late);

@@ -299,7 +299,6 @@ void draw_root_password(Plan& plan) {
   const std::uint64_t hindrances = plan.newcomers + plan.rollbacks + plan.disk_losses + plan.conversions;
   if (!plan.has_users() || !plan.uses_sockets || hindrances > 0 || Prng(plan.seed, "plan root").chance(1, 4)) return;
   plan.tuning.has_root_password = true;
-  plan.tuning.older_boots = plan.tuning.downgraded_boot = 0;
   plan.rest_weights = {};
   if (plan.members < 3 || plan.writes_on || plan.ends_with_sickness || Prng(plan.seed, "plan set-up").chance(1, 4))
     return;

@@ -103,7 +103,7 @@ void shape_operator(Plan& plan, Prng& prng) {
   plan.forced_clusters = plan.newcomers > 0 ? prng.below(3) : 0;
   plan.conversions = prng.below(3);
   // These assume that the members and their directories stay.
-  plan.rollbacks = plan.clones = plan.tuning.older_boots = 0;
+  plan.rollbacks = plan.clones = 0;
   if (prng.chance(1, 2)) return;
   plan.quota_bytes = static_cast<std::int64_t>(20'000 + plan.value_bytes_max * draw_scaled(prng, 10, 100));
   plan.makes_room = true;
@@ -138,7 +138,7 @@ void shape_rejoin(Plan& plan, Prng& prng) {
   plan.flip_percent = plan.misplaced_percent = plan.reconfigure_percent = 0;
   plan.relapses = plan.disaster_weights[static_cast<std::size_t>(Disaster::empty_disk)] = 0;
   // Each of these may keep a member waiting for ever.
-  plan.clones = plan.undialable = plan.tuning.older_boots = plan.tuning.downgraded_boot = 0;
+  plan.clones = plan.undialable = 0;
   plan.tuning.skips_reconfig_check = false;
   // A member that began alone can begin a second cluster, once the first one has grown.
   if (plan.machines() > 1) return;

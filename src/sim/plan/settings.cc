@@ -57,7 +57,6 @@ void visit_tuning(AnyTuning& tuning, Field&& field) {
   field("auto_rejoin", "`--auto-rejoin`", tuning.rejoins);
   field("without_rejoin", "the machine that lacks `--auto-rejoin` when it has data; 0: none", tuning.without_rejoin);
   field("stale_flags", "the machine whose `--initial-cluster` later names only itself; 0: none", tuning.stale_flags);
-  field("older_boots", "first boots of each initial member at an older command level", tuning.older_boots);
   field("downgraded_boot", "the boot of each machine that has the command level of the previous release",
         tuning.downgraded_boot);
 }

@@ -18,7 +18,6 @@ Tuning draw_tuning(std::uint64_t seed) {
   tuning.is_unhealthy_in_defragment = prng.chance(1, 4);
   tuning.prefers_revocations = prng.chance(1, 4);
   tuning.has_fast_keep_alives = prng.chance(1, 4);
-  if (prng.chance(1, 4)) tuning.older_boots = 1 + prng.below(2);
   if (prng.chance(1, 4)) tuning.task_lag = prng.between(Duration(), Duration::microseconds(300));
   tuning.checks_recordings = prng.chance(1, 8);
   tuning.heals_quota = prng.chance(1, 2);
@@ -28,7 +27,7 @@ Tuning draw_tuning(std::uint64_t seed) {
   if (prng.chance(1, 4)) tuning.max_learners = 2;
   tuning.has_eager_progress = prng.chance(3, 4);
   tuning.archives = prng.chance(1, 5);
-  if (prng.chance(1, 8)) tuning.downgraded_boot = tuning.older_boots + 2 + prng.below(2);
+  if (prng.chance(1, 3)) tuning.downgraded_boot = 1 + prng.below(3);
   if (tuning.trace_bytes > 0 && prng.chance(1, 4)) tuning.trace_retention = interval();
   if (tuning.trace_bytes > 0 && prng.chance(1, 2)) tuning.trace_fault_percent = prng.below(50);
   tuning.avoids_sick_members = prng.chance(7, 8);

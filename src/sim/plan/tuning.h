@@ -39,12 +39,10 @@ struct Tuning {
   bool skips_reconfig_check = false;
   bool defragments_at_start = false;
   std::uint64_t max_learners = 1;
-  std::uint64_t large_machine = 0;   ///< The machine that has 16 times the memory limit. Not drawn.
-  bool rejoins = false;              ///< --auto-rejoin
-  std::uint64_t without_rejoin = 0;  ///< The machine that lacks this flag whenever it has data. Not drawn.
-  std::uint64_t stale_flags = 0;     ///< The machine whose --initial-cluster names only itself after its first boot.
-  std::uint64_t older_boots =
-      0;  ///< So many first starts of each founding member are of a release with fewer commands.
+  std::uint64_t large_machine = 0;    ///< The machine that has 16 times the memory limit. Not drawn.
+  bool rejoins = false;               ///< --auto-rejoin
+  std::uint64_t without_rejoin = 0;   ///< The machine that lacks this flag whenever it has data. Not drawn.
+  std::uint64_t stale_flags = 0;      ///< The machine whose --initial-cluster names only itself after its first boot.
   std::uint64_t downgraded_boot = 0;  ///< This start of each machine is of the previous release. 0: none.
 };
 

@@ -100,7 +100,7 @@ enum class RejoinVerdict : std::uint8_t {
   member_answers,
   other_change,
   leader_lacks_flag,
-  older_member,
+  unstarted_member,
   no_learners_place,
   no_majority,
   data_id_was_used,  ///< The directory has gone back to the time before that member ran.
@@ -115,8 +115,7 @@ struct RejoinReply {
   METASTORE_FIELDS(verdict);
 };
 
-/// A running member has found damage in its files, and asks the leader of `term` to replace it. It is sent only to a
-/// leader that has published CommandLevel::replacement_requests.
+/// A running member has found damage in its files, and asks the leader of `term` to replace it.
 struct ReplacementRequest {
   Term term;
   bool operator==(const ReplacementRequest&) const = default;

@@ -107,8 +107,7 @@ void SpaceAlarm::run(Instant now, Effects& effects) {
 bool SpaceAlarm::may_clear(MemberId raiser) const {
   if (raiser == state_.config.member) return state_.has_leader() && !state_.raft.lacks_committed_entries();
   if (!state_.raft.accepts_proposals()) return false;
-  const Member* const member = state_.members.find(raiser);
-  if (member == nullptr || !knows(*member, CommandLevel::own_alarms)) return true;
+  if (state_.members.find(raiser) == nullptr) return true;
   return !changes_.is_connected(raiser, Instant::never()) && !below_quota_.contains(raiser);
 }
 

@@ -33,14 +33,13 @@ void Replacements::ask_leader(Instant now) {
   is_damaged_ = true;
   const ReplacementRequest request{state_.raft.term()};
   if (state_.is_leader()) return on_request(now, state_.config.member, request);
-  const Member* const leader = state_.members.find(state_.raft.leader());
-  if (leader != nullptr && knows(*leader, CommandLevel::replacement_requests)) state_.send(leader->id, request);
+  if (state_.has_leader()) state_.send(state_.raft.leader(), request);
 }
 
 void Replacements::on_request(Instant now, MemberId from, const ReplacementRequest& request) {
   const Member* const member = state_.members.find(from);
   if (member == nullptr || !state_.is_leader() || request.term != state_.raft.term() || !is_table_current()) return;
-  if (judge_removal(now, *member) == RejoinVerdict::older_member) return report_unstarted(now, from);
+  if (judge_removal(now, *member) == RejoinVerdict::unstarted_member) return report_unstarted(now, from);
   if (judge_removal(now, *member) == RejoinVerdict::proposed) replace(now, *member, DataId::not_drawn_yet());
 }
 
@@ -80,10 +79,11 @@ RejoinVerdict Replacements::judge(Instant now, const RejoinAsked& asked, const M
 RejoinVerdict Replacements::judge_removal(Instant now, const Member& member) const {
   using enum RejoinVerdict;
   if (!state_.config.replaces_members) return leader_lacks_flag;
-  const bool do_others_know = std::ranges::all_of(state_.members.all(), [&](const auto& entry) {
-    return entry.first == member.id || knows(entry.second, CommandLevel::replacements);
+  // A member of etcd counts as not started until it is converted.
+  const bool have_others_started = std::ranges::all_of(state_.members.all(), [&](const auto& entry) {
+    return entry.first == member.id || entry.second.data_id.is_drawn();
   });
-  if (!do_others_know || state_.members.is_provisional()) return older_member;
+  if (!have_others_started || state_.members.is_provisional()) return unstarted_member;
   if (state_.members.replacement() && !state_.members.is_successor(member.id)) return other_change;
   if (!has_learners_place(member)) return no_learners_place;
   return has_majority_without(now, member.id) ? proposed : no_majority;

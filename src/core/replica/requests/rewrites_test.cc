@@ -14,7 +14,6 @@ constexpr std::uint64_t value_bytes = 1'000'000;
 Config with_memory(std::uint64_t mebibytes) {
   Config config = testing::test_config();
   config.limits = limits_for_memory(mebibytes << 20);
-  config.version = published_version(CommandLevel::newest);
   return config;
 }
 

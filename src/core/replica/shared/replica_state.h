@@ -52,8 +52,6 @@ struct ReplicaState {
   /// A member whose state differs serves only what an operator needs to examine it and to repair the cluster.
   std::optional<ErrorCode> refusal_for_difference(const kv::Request& request, const auth::Caller& caller) const;
 
-  /// Whether commands of the Auth service may be proposed.
-  bool can_change_accounts() const { return accounts().is_used() || do_all_know(members, CommandLevel::auth); }
   /// Whether the caller's token may come from an entry that this member has not applied yet.
   bool is_behind(const auth::Caller& caller) const;
   /// Replaces a token by its user, at the current auth revision. Without authentication, tokens are ignored.

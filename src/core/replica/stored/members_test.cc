@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "core/proto/raft.pb.h"
+#include "core/replica/stored/command_level.h"
 #include "core/replica/stored/conf_change.h"
 
 namespace metastore::members_test {
@@ -32,6 +33,15 @@ TEST_CASE("the log of a new cluster begins with one configuration change per mem
   REQUIRE(members.all().size() == 2);
   CHECK(members.all().begin()->second == founder(3, "three"));
   CHECK(*members.find(MemberId(7)) == founder(7, "seven"));
+}
+
+TEST_CASE("a member knows the commands of the previous release, and newer ones only if it has said so") {
+  for (const std::string& version : {std::string(), std::string("3.0.0+commands.3"), std::string("3.7.1+commands.6")}) {
+    CHECK(knows({.version = version}, CommandLevel::previous_release));
+    CHECK(!knows({.version = version}, CommandLevel::newest));
+  }
+  CHECK(published_version().ends_with("+commands.7"));
+  CHECK(knows({.version = published_version()}, CommandLevel::newest));
 }
 
 TEST_CASE("ids above 2^53 survive encoding as JSON") {

@@ -19,7 +19,6 @@ Config tight() {
   Config config = testing::test_config();
   config.limits.value_cache_bytes = budget;
   config.limits.txn_keys_at_once = 5;
-  config.version = published_version(CommandLevel::newest);
   return config;
 }
 

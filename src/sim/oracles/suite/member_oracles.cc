@@ -199,7 +199,6 @@ void MemberOracles::on_turn(const ReplicaStatus& status, const Effects& effects)
   check_causes(status, effects);
   if (effects.serve) check_readiness(status);
   half_applied_ += replica.applier().is_half_applied();
-  check_level(effects);
   check_install(effects);
   log_reads_ += effects.log_reads.size();
   raft_.on_turn(status, effects);
@@ -317,19 +316,6 @@ void MemberOracles::check_backlog(const ReplicaStatus& status, const Effects& ef
   if (turns_ % turns_between_queues != 0) return;
   for (const net::PeerQueue& queue : subject_.member->peer_link().queues()) {
     oracles_.take(backlog_.on_queue(now, queue.lane == net::Lane::bulk, queue.messages, queue.bytes));
-  }
-}
-
-void MemberOracles::check_level(const Effects& effects) {
-  if (effects.log_writes.empty() || subject_.plan.tuning.older_boots == 0) return;
-  if (knows(Member{.version = subject_.replica().config().version}, CommandLevel::unbounded_txns)) return;
-  for (const raft::LogWrite& write : effects.log_writes) {
-    for (const raft::Entry& entry : write.append) {
-      const auto command = entry.type == raft::EntryType::normal ? kv::decode_command(entry.data.view()) : std::nullopt;
-      if (!command || command->rule == kv::TxnRule::bounded) continue;
-      oracles_.fail({Oracle::members_agree, subject_.world.now(),
-                     "a member of an older release cannot apply entry " + std::to_string(entry.index.value())});
-    }
   }
 }
 

@@ -68,8 +68,6 @@ class MemberOracles {
   void check_refusals(const ReplicaStatus& status, const Effects& effects);
   void check_log_files();
   void check_install(const Effects& effects);
-  /// A member of an older command level stops at an entry that it does not know.
-  void check_level(const Effects& effects);
   void check_hashes(const ReplicaStatus& status, const Effects& effects);
   void hear_of_change(const ClientRequest& request, Instant now);
   void check_changes(const Effects& effects);
