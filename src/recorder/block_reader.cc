@@ -32,9 +32,9 @@ struct RetiredOutvoteCheck {
 };
 
 constexpr std::string_view retired_numbers[] = {
-    "txn_keys_read_",  "keeps_erases_",    "credit",     "is_paused_",   "is_ready",
-    "undrained_bytes", "undrained_bytes_", "keys_left_", "bytes_left_",  "watches_have_more_",
-    "recovered_",      "is_expelled_",     "has_store_", "is_confirmed_"};
+    "txn_keys_read_",   "keeps_erases_", "credit",        "is_paused_",         "is_ready",   "undrained_bytes",
+    "undrained_bytes_", "keys_left_",    "bytes_left_",   "watches_have_more_", "recovered_", "is_expelled_",
+    "has_store_",       "is_confirmed_", "is_before_0_6", "is_before_0_8"};
 
 /// An input for read_value().
 class BlockReader : public Decoder {
@@ -260,25 +260,15 @@ class BlockReader : public Decoder {
   std::string failure_ = "this build cannot decode it";
 };
 
-Config read_config(BlockReader& in) {
-  // The anchors of those versions lack these fields.
-  Config config{.is_before_0_6 = true, .is_before_0_8 = true};
-  config.limits.watch_pinned_bytes_max = 0;
-  read_value(in, config);
-  return config;
-}
-
 /// The records of an anchor must be large or small as they were in its member.
 mvcc::Residence residence_of(const Block& anchor, bool has_disk) {
   LogEntries none;
   BlockReader in(anchor, none, nullptr);
-  const Config config = read_config(in);
+  Config config;
+  read_value(in, config);
   // The rows of a redacted trace lack the values that were written after the anchor.
   has_disk = has_disk && !config.is_redacted;
-  return {.small_value_bytes = config.limits.small_value_bytes,
-          .has_disk = has_disk,
-          .keeps_copies = !has_disk,
-          .copies_events = config.is_before_0_6};
+  return {.small_value_bytes = config.limits.small_value_bytes, .has_disk = has_disk, .keeps_copies = !has_disk};
 }
 
 }  // namespace
@@ -378,7 +368,8 @@ Result<std::unique_ptr<Replica>, std::string> AnchorLoader::load() {
     return "the records of revision " + std::to_string(head_.revision.value()) + " were erased or never written";
   }
   BlockReader in(anchor_, log_, redaction_, &store, disk_);
-  Config config = read_config(in);
+  Config config;
+  read_value(in, config);
   if (!in.ok()) return in.failure();
   config.keeps_copies = store.values().residence().keeps_copies;
   auto replica = std::make_unique<Replica>(config, Recovered{.image = std::move(image_)}, head_.now);

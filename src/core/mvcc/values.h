@@ -25,9 +25,8 @@ inline constexpr std::uint64_t small_value_bytes_max = 1'024;
 /// How a store keeps its values.
 struct Residence {
   std::uint64_t small_value_bytes = Limits().small_value_bytes;
-  bool has_disk = false;       ///< A restoration leaves the large values where it has read them.
-  bool keeps_copies = false;   ///< Of missing values, for recall(). Only replays and the simulator do.
-  bool copies_events = false;  ///< Watch events share no values. See Config::is_before_0_6.
+  bool has_disk = false;      ///< A restoration leaves the large values where it has read them.
+  bool keeps_copies = false;  ///< Of missing values, for recall(). Only replays and the simulator do.
 };
 
 class Values {

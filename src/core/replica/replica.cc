@@ -19,8 +19,8 @@ namespace {
 constexpr mvcc::Holder entry_holder{mvcc::Holder::Kind::entry};
 
 /// After a failed txn, kube-apiserver waits for the progress of its watch before it retries.
-bool is_conflict(const kv::Applied& applied, const Config& config) {
-  return applied.answer.has_value() && applied.answer->is_of_failed_txn() && !config.is_before_0_6;
+bool is_conflict(const kv::Applied& applied) {
+  return applied.answer.has_value() && applied.answer->is_of_failed_txn();
 }
 
 }  // namespace
@@ -346,7 +346,7 @@ bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effe
   }
   if (applied.is_state_hash_point) parts_.comparison.hash_state(now, entry.index);
   if (applied.auth_line.has_value()) effects.log_lines.push_back(*applied.auth_line);
-  if (!key.has_value() && is_conflict(applied, config())) calls_.watches.on_conflict_elsewhere();
+  if (!key.has_value() && is_conflict(applied)) calls_.watches.on_conflict_elsewhere();
   parts_.space.on_alarms(applied, effects);
   if (!parts_.space.exceeds(applied, in_use_bytes, key, effects) && key.has_value()) {
     answer_proposal(*key, applied, effects);
@@ -364,7 +364,7 @@ void Replica::answer_proposal(Waiting::Key key, kv::Applied& applied, Effects& e
     return calls_.answer(key, std::move(applied.reply).value(), effects);
   }
   const Asker asker = *calls_.waiting.take_asker(key);
-  if (is_conflict(applied, config())) calls_.watches.on_read(asker.connection);
+  if (is_conflict(applied)) calls_.watches.on_read(asker.connection);
   calls_.large_answers.begin(state_.store(), asker, *std::move(applied.answer), effects);
 }
 

@@ -21,14 +21,13 @@ Hub::Hub(const Limits& limits, ProgressOptions progress, std::uint64_t seed, mvc
     : limits_(limits),
       progress_interval_(progress.interval),
       is_eager_(progress.is_eager),
-      is_before_0_8_(progress.is_before_0_8),
       holds_(holds),
       memory_(memory),
       scheduler_(scheduler),
       jitter_(seed, "watch progress"),
       watchers_(scheduler, limits.watch_pinned_bytes_max > 0),
       outboxes_(holds),
-      surveys_(limits_, watchers_, outboxes_, access_, is_before_0_8_) {}
+      surveys_(limits_, watchers_, outboxes_, access_) {}
 
 void Hub::close(RequestId id) {
   Stream* const stream = watchers_.stream(id);
@@ -42,7 +41,7 @@ void Hub::close(RequestId id) {
 }
 
 void Hub::free_orphans() {
-  while ((freed_ < limits_.watchers_freed_a_step || is_before_0_8_) && free_orphan()) ++freed_;
+  while (freed_ < limits_.watchers_freed_a_step && free_orphan()) ++freed_;
 }
 
 bool Hub::free_orphan() {
@@ -363,7 +362,7 @@ void Hub::send_merged(Stream& stream, Watcher& watcher, const kv::Header& header
                       std::vector<Response>& out) {
   if (!watchers_.is_free(stream)) return block(stream, watcher);
   const Revision covered = advance(watcher, current);
-  send_batch(stream, watcher, header, is_before_0_8_ ? current : covered, out);
+  send_batch(stream, watcher, header, covered, out);
 }
 
 void Hub::block(Stream& stream, Watcher& watcher) {
@@ -434,7 +433,7 @@ void Hub::catch_up(mvcc::Holder pass, const mvcc::Store& store, const kv::Header
       }
       audience.check(group, *lagging, end, access_);
       lagging->batch = audience.batch_for(group, *lagging, end, batches_);
-      if (lagging->batch != Batch::empty) send_batch(stream, *lagging, header, is_before_0_8_ ? current : end, out);
+      if (lagging->batch != Batch::empty) send_batch(stream, *lagging, header, end, out);
     }
   }
   pass_over(end);

@@ -50,8 +50,7 @@ namespace metastore::watch {
 
 struct ProgressOptions {
   Duration interval;
-  bool is_eager = false;       ///< See EagerProgress.
-  bool is_before_0_8 = false;  ///< In a replay of such a version, all events come with the store's revision.
+  bool is_eager = false;  ///< See EagerProgress.
 };
 
 class Hub {
@@ -195,7 +194,6 @@ class Hub {
   const Limits limits_;
   const Duration progress_interval_;
   const bool is_eager_;
-  const bool is_before_0_8_;
   mvcc::Holds& holds_;
   const Memory& memory_;
   Scheduler& scheduler_;

@@ -33,13 +33,12 @@ LargeEvents& Surveys::events_of(Survey& survey, Watcher& watcher) {
 }
 
 std::uint64_t Surveys::run(const mvcc::Store& store, const kv::Header& header) {
-  const Revision current = store.current_revision();
   std::uint64_t sent = 0;
   if (live_survey_.has_value() && advance(*live_survey_, store, WatcherState::live)) {
-    sent += finish(*std::exchange(live_survey_, std::nullopt), header, current, WatcherState::live);
+    sent += finish(*std::exchange(live_survey_, std::nullopt), header, WatcherState::live);
   }
   if (lagging_survey_.has_value() && advance(*lagging_survey_, store, WatcherState::surveyed)) {
-    sent += finish(*std::exchange(lagging_survey_, std::nullopt), header, current, WatcherState::surveyed);
+    sent += finish(*std::exchange(lagging_survey_, std::nullopt), header, WatcherState::surveyed);
   }
   return sent;
 }
@@ -86,7 +85,7 @@ std::vector<Watcher*> Surveys::release(const Survey& survey, WatcherState state)
   return watchers;
 }
 
-std::uint64_t Surveys::finish(Survey survey, const kv::Header& header, Revision current, WatcherState state) {
+std::uint64_t Surveys::finish(Survey survey, const kv::Header& header, WatcherState state) {
   const std::vector<Watcher*> watchers = release(survey, state);
   std::vector<Stream*> filled;
   std::uint64_t sent = 0;
@@ -109,7 +108,7 @@ std::uint64_t Surveys::finish(Survey survey, const kv::Header& header, Revision 
     if (events.size() == 0) continue;
     watcher.sent_in_interval = true;
     sent += events.size();
-    events.seal(header, is_before_0_8_ ? current : survey.next.main);
+    events.seal(header, survey.next.main);
     outboxes_.add(std::move(events), survey.pinned);
     filled.push_back(&stream);
   }

@@ -18,8 +18,8 @@ std::uint64_t fragment_bytes_max(const Watcher& watcher, const Limits& limits);
 /// At most two are under way: one of the newest revision for live watchers, and one for lagging watchers.
 class Surveys {
  public:
-  Surveys(const Limits& limits, Watchers& watchers, Outboxes& outboxes, Access& access, bool is_before_0_8)
-      : limits_(limits), watchers_(watchers), outboxes_(outboxes), access_(access), is_before_0_8_(is_before_0_8) {}
+  Surveys(const Limits& limits, Watchers& watchers, Outboxes& outboxes, Access& access)
+      : limits_(limits), watchers_(watchers), outboxes_(outboxes), access_(access) {}
 
   void begin_live(const mvcc::Store& store) { live_survey_ = survey_of(store, store.current_revision()); }
   void begin_lagging(const mvcc::Store& store, Revision revision);
@@ -45,13 +45,12 @@ class Surveys {
   bool advance(Survey& survey, const mvcc::Store& store, WatcherState state);
   /// Takes the watchers out of the survey. Null stands for those that have gone.
   std::vector<Watcher*> release(const Survey& survey, WatcherState state);
-  std::uint64_t finish(Survey survey, const kv::Header& header, Revision current, WatcherState state);
+  std::uint64_t finish(Survey survey, const kv::Header& header, WatcherState state);
 
   const Limits& limits_;
   Watchers& watchers_;
   Outboxes& outboxes_;
   Access& access_;
-  const bool is_before_0_8_;
   std::optional<Survey> live_survey_;
   std::optional<Survey> lagging_survey_;
   METASTORE_FIELDS(live_survey_, lagging_survey_);

@@ -78,9 +78,6 @@ kv::Spliced encode_event(const mvcc::Store& store, mvcc::Record record, mvcc::Re
 
 kv::Spliced encode_events(const mvcc::Store& store, std::span<const std::pair<mvcc::Record, mvcc::Record>> events) {
   const mvcc::Values& values = store.values();
-  const auto is_shared = [&](mvcc::Record record) {
-    return values.is_worth_sharing(record) && !values.residence().copies_events;
-  };
   const auto write_all = [&](auto& out, const auto& write) {
     for (const auto& [record, previous] : events) write_event(out, record, previous, write);
   };
@@ -88,14 +85,14 @@ kv::Spliced encode_events(const mvcc::Store& store, std::span<const std::pair<mv
   std::size_t shared_bytes = 0;
   write_all(sizer, [&](std::uint32_t number, mvcc::Record record) {
     kv::write_record(sizer, number, record);
-    if (is_shared(record)) shared_bytes += record.size();
+    if (values.is_worth_sharing(record)) shared_bytes += record.size();
   });
   kv::Spliced encoded;
   const std::size_t copied_bytes = sizer.size() - shared_bytes;
   encoded.bytes = Bytes::build(copied_bytes, [&](char* begin) {
     kv::MessageWriter out(begin, sizer.inner());
     write_all(out, [&](std::uint32_t number, mvcc::Record record) {
-      if (!is_shared(record)) return kv::write_record(out, number, record);
+      if (!values.is_worth_sharing(record)) return kv::write_record(out, number, record);
       out.open(number, record.size());
       encoded.share(static_cast<std::size_t>(out.end() - begin), values, record);
     });

@@ -64,9 +64,6 @@ struct Config {
   bool erases_wait = false;   ///< The host may delay erases (see Checkpoint).
   bool keeps_copies = false;  ///< See mvcc::Residence.
   bool is_redacted = false;   ///< In a replay with other values: hashes of the original state cannot match.
-  /// In a replay of a version before 0.6: watch events copy their values, and no progress follows a failed txn.
-  bool is_before_0_6 = false;
-  bool is_before_0_8 = false;  ///< Likewise: watch headers have the store's revision, and reports are no effect.
   bool advances_first_election = false;
   Duration compaction_pause;             ///< Between two steps that free records.
   std::uint64_t checkpoint_records = 0;  ///< Changed records that start a checkpoint early. 0: only their bytes do.
@@ -110,16 +107,16 @@ struct Config {
   Duration lease_note_interval() const {
     return Duration::milliseconds(static_cast<std::int64_t>(limits.lease_checkpoint_ms));
   }
-  mvcc::Residence residence() const { return {limits.small_value_bytes, has_engine, keeps_copies, is_before_0_6}; }
+  mvcc::Residence residence() const { return {limits.small_value_bytes, has_engine, keeps_copies}; }
 
   // No decision depends on keeps_copies.
   METASTORE_FIELDS(member, cluster, incarnation, run_id, data_id, seed, name, version, client_urls, heartbeat_interval,
-                   election_timeout, pre_vote, has_engine, erases_wait, is_redacted, is_before_0_6,
-                   advances_first_election, compaction_pause, checkpoint_records, corruption_checks,
-                   is_unhealthy_in_defragment, prefers_revocations, has_fast_keep_alives, checkpoint_interval,
-                   watch_progress_interval, token_ttl, quota_bytes, heals_quota, retention, strict_reconfig_check,
-                   max_learners, initial_peers, limits, unused_file_bytes, has_eager_progress, replaces_members,
-                   prefix_quotas, avoids_sick_members, root_password_hash, is_before_0_8);
+                   election_timeout, pre_vote, has_engine, erases_wait, is_redacted, advances_first_election,
+                   compaction_pause, checkpoint_records, corruption_checks, is_unhealthy_in_defragment,
+                   prefers_revocations, has_fast_keep_alives, checkpoint_interval, watch_progress_interval, token_ttl,
+                   quota_bytes, heals_quota, retention, strict_reconfig_check, max_learners, initial_peers, limits,
+                   unused_file_bytes, has_eager_progress, replaces_members, prefix_quotas, avoids_sick_members,
+                   root_password_hash);
 };
 
 /// The state that storage recovered at boot. A replica needs nothing else to start.

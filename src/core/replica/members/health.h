@@ -129,7 +129,7 @@ class Health {
   std::map<MemberId, History> histories_;
   std::map<MemberId, LinkChanged> links_;
   std::optional<HealthReports> reported_;
-  Instant reports_at_ = state_.config.is_before_0_8 ? Instant::never() : Instant();
+  Instant reports_at_;
   bool has_finding_ = false;
   bool is_stopping_ = false;
   Instant probed_until_;  ///< Links are probed, so a leader may step down on the word of this member.

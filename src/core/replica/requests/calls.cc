@@ -13,8 +13,8 @@ Calls::Calls(const Config& config, mvcc::Holds& holds, const Memory& memory)
       scheduler(config.limits, memory),
       waiting(config.request_timeout()),
       reads(config.id_base()),
-      watches(config.limits, {config.watch_progress_interval, config.has_eager_progress, config.is_before_0_8},
-              config.seed, holds, memory, scheduler),
+      watches(config.limits, {config.watch_progress_interval, config.has_eager_progress}, config.seed, holds, memory,
+              scheduler),
       large_answers(config.limits, holds, memory, scheduler) {}
 
 void Calls::answer(Waiting::Key key, Variant<Bytes, ErrorCode> result, Effects& effects) {

@@ -203,7 +203,7 @@ std::optional<Finding> RecordedWatchOracle::on_response(const Replica& replica, 
     if (call.is_grpc) note_shape(stream, watcher, *told);
     if (told->revision + 1 < watcher.next)
       return about_watcher(call, watch, {"low-header", "gets a header with a lower revision than its events"});
-    if (told->is_fragment || replica.config().is_before_0_8) return std::nullopt;
+    if (told->is_fragment) return std::nullopt;
   }
   return about_watcher(call, watch, check_progress(watcher, told->revision, line.at.now));
 }
