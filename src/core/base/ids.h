@@ -79,7 +79,7 @@ class RunId {
   static constexpr RunId drawn(std::uint64_t random) { return RunId(random | 1); }
 
   constexpr Integer value() const { return value_; }
-  /// Versions before 0.4 have no run ids.
+  /// No drawn run id is 0.
   constexpr bool is_known() const { return value_ != 0; }
   /// Where the counters of this run begin. It has 31 bits.
   constexpr std::uint64_t counter_base() const { return value_ >> 33; }

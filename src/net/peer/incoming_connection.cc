@@ -84,17 +84,7 @@ void PeerAcceptor::IncomingConnection::on_frame(const Frame& frame) {
   if (state_ == State::silent && frame.kind == FrameKind::reversal) return on_reversal(frame);
   if (reversed_for_ != MemberId() && frame.kind == FrameKind::refusal) return on_reversal_refused(frame);
   if (state_ == State::admitted && frame.kind == FrameKind::message) return on_message(frame);
-  if ((is_admitted() || is_pending()) && frame.kind == FrameKind::ping) {
-    const Ping ping = decode_ping(frame.payload);
-    owed_pong_ = ping.number;
-    hello_.from.run_id = ping.run_id;
-    urls_index_ = ping.urls_index;
-    if (!std::exchange(has_pinged_, true)) review();
-    if (!is_admitted()) return;
-    if (ping.number > 0) on_used();
-    acceptor_.context_.link.on_ping(hello_.from.member, ping);
-    return flush();
-  }
+  if ((is_admitted() || is_pending()) && frame.kind == FrameKind::ping) return on_ping(frame);
   refuse({RefusalReason::not_a_peer, "a frame that does not belong here"});
 }
 
@@ -105,23 +95,35 @@ void PeerAcceptor::IncomingConnection::on_hello(const Frame& frame) {
   if (reversed_for_ != MemberId() && hello_.from.incarnation != asker_) return end();
   if (const auto refusal = acceptor_.judge(hello_)) return refuse(*refusal);
   state_ = State::pending;
-  review();
+}
+
+void PeerAcceptor::IncomingConnection::on_ping(const Frame& frame) {
+  const std::optional<Ping> ping = decode_ping(frame.payload);
+  if (!ping) return refuse(too_old(hello_.from.member));
+  owed_pong_ = ping->number;
+  hello_.from.run_id = ping->run_id;
+  if (!std::exchange(urls_index_, ping->urls_index)) review();
+  if (!is_admitted()) return;
+  if (ping->number > 0) on_used();
+  acceptor_.context_.link.on_ping(hello_.from.member, *ping);
+  flush();
 }
 
 void PeerAcceptor::IncomingConnection::review() {
-  if (!is_pending() && !is_admitted()) return;
+  if (!urls_index_ || (!is_pending() && !is_admitted())) return;
   const PeerIdentity& caller = hello_.from;
   PeerChannel& urgent = channel(Lane::urgent);
-  const std::optional<bool> is_other = PeerProcess::is_other(urgent.answering(), caller, has_pinged_);
-  if (!is_other.has_value()) return;
+  const PeerIdentity* const holder = urgent.answering();
+  const bool is_other =
+      holder != nullptr && (holder->incarnation != caller.incarnation || holder->run_id != caller.run_id);
   if (is_admitted()) {
     // If the caller still runs, its next hello settles it.
-    if (*is_other) return end();
+    if (is_other) return end();
     // The caller need not wait for its next ping to learn this.
-    if (wants_reversal() && !has_asked_reversal_ && hello_.from.run_id.is_known()) owed_pong_ = owed_pong_.value_or(0);
+    if (wants_reversal() && !has_asked_reversal_) owed_pong_ = owed_pong_.value_or(0);
     return flush();
   }
-  if (!*is_other) return welcome();
+  if (!is_other) return welcome();
   if (!probe_) probe_ = urgent.probe();
   if (!urgent.pings().has_answered(*probe_)) return;
   refuse({RefusalReason::other_run, "member " + raft::describe(caller.member) +

@@ -38,7 +38,7 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
  private:
   enum class State : std::uint8_t {
     silent,   ///< No hello yet.
-    pending,  ///< The hello is valid, and waits for review().
+    pending,  ///< The hello is valid. It waits for the first ping, which has the run id, and for review().
     admitted,
     unknown,  ///< Refused as an unknown member, which may introduce itself with its roster.
     leaving,  ///< The last frame, mostly a refusal, is being sent. Further input is discarded.
@@ -53,6 +53,7 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
 
   void on_frame(const Frame& frame);
   void on_hello(const Frame& frame);
+  void on_ping(const Frame& frame);
   void welcome();
   void on_used();
   void on_reversal(const Frame& frame);
@@ -78,9 +79,8 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
   Hello hello_;
   std::string outgoing_;  ///< The welcome, roster or refusal; later only pongs.
   std::optional<std::uint64_t> owed_pong_;
-  bool has_pinged_ = false;             ///< So its run id is known.
   std::optional<std::uint64_t> probe_;  ///< Of the other run.
-  std::optional<LogIndex> urls_index_;  ///< From the last ping.
+  std::optional<LogIndex> urls_index_;  ///< From the last ping. None before the first one.
   bool is_in_use_ = false;              ///< The caller has sent more than its handshake.
   bool has_spoken_ = false;
   bool has_asked_reversal_ = false;  ///< In the last pong.

@@ -64,13 +64,7 @@ void PeerChannel::OutgoingConnection::on_bytes(BytesView bytes) {
 
 void PeerChannel::OutgoingConnection::on_frame(const Frame& frame) {
   if (state_ == State::greeting && frame.kind == FrameKind::welcome) return on_welcome(frame);
-  if (state_ == State::welcomed && frame.kind == FrameKind::pong) {
-    const Ping pong = decode_ping(frame.payload);
-    answering_.run_id = pong.run_id;
-    urls_index_ = pong.urls_index;
-    context_.link.on_ping(channel_.peer_, pong);
-    return channel_.on_pong(*this, pong);
-  }
+  if (state_ == State::welcomed && frame.kind == FrameKind::pong) return on_pong(frame);
   const auto refusal = frame.kind == FrameKind::refusal ? decode_refusal(frame.payload) : std::nullopt;
   if (!refusal) return refuse({RefusalReason::not_a_peer, "it does not speak the protocol of members"});
   refuse(*refusal);
@@ -89,17 +83,24 @@ void PeerChannel::OutgoingConnection::on_welcome(const Frame& frame) {
   if (!has_data_id(answering_, channel_.data_id_))
     return refuse({RefusalReason::other_data, other_data_sentence(channel_.peer_, context_.self.member)});
   state_ = State::welcomed;
-  context_.ports.loop.cancel(*this);
   reader_.set_payload_bytes_max(frame_bytes_max(context_.limits));
-  // A replacement waits for its first pong, which has the run id.
-  if (!channel_.is_connected()) channel_.use(*this);
+}
+
+void PeerChannel::OutgoingConnection::on_pong(const Frame& frame) {
+  const std::optional<Ping> pong = decode_ping(frame.payload);
+  if (!pong) return refuse(too_old(channel_.peer_));
+  context_.ports.loop.cancel(*this);
+  answering_.run_id = pong->run_id;
+  urls_index_ = pong->urls_index;
+  context_.link.on_ping(channel_.peer_, *pong);
+  channel_.on_pong(*this, *pong);
 }
 
 void PeerChannel::OutgoingConnection::refuse(const Refusal& refusal) {
   channel_.on_refusal(*this, refusal);
   if (state_ != State::greeting || channel_.lane_ != Lane::urgent || refusal.reason != RefusalReason::unknown_member)
     return end(Ending::refused, refusal.sentence);
-  // A peer that has been down learns from the roster which members were added since. Older versions discard it.
+  // A peer that has been down learns from the roster which members were added since.
   std::string frame;
   append_frame(frame, FrameKind::roster, encode(Roster{context_.self, context_.directory.members()}));
   part(std::move(frame));

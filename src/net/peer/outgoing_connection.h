@@ -1,5 +1,5 @@
 // One connection of a channel, from the dial to its end. It sends the hello, checks the welcome, and reports pongs. The
-// channel decides whether it carries messages.
+// channel decides whether it carries messages, from the first pong on.
 #ifndef METASTORE_NET_PEER_OUTGOING_CONNECTION_H_
 #define METASTORE_NET_PEER_OUTGOING_CONNECTION_H_
 
@@ -37,8 +37,8 @@ class PeerChannel::OutgoingConnection final : private port::Connector,
   Instant heard_at() const { return heard_at_; }
   /// The run that has sent the welcome. Its run id comes with the first pong.
   const PeerIdentity& answering() const { return answering_; }
-  /// From the last pong. None in versions before 0.6.
-  std::optional<LogIndex> urls_index() const { return urls_index_; }
+  /// From the last pong.
+  LogIndex urls_index() const { return urls_index_; }
   /// Requires: it is welcomed.
   bool has_old_certificates() const { return connection_->has_old_certificates(); }
   bool is_writing() const { return is_writing_; }
@@ -65,6 +65,7 @@ class PeerChannel::OutgoingConnection final : private port::Connector,
   void greet(std::unique_ptr<port::Connection> connection);
   void on_frame(const Frame& frame);
   void on_welcome(const Frame& frame);
+  void on_pong(const Frame& frame);
   void refuse(const Refusal& refusal);
   void leave(State state);
   bool is_leaving() const { return state_ == State::judging || state_ == State::parting; }
@@ -80,7 +81,7 @@ class PeerChannel::OutgoingConnection final : private port::Connector,
   bool is_writing_ = false;
   Instant heard_at_;
   PeerIdentity answering_;
-  std::optional<LogIndex> urls_index_;
+  LogIndex urls_index_;
   std::string last_frame_;
 };
 

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
@@ -187,20 +188,11 @@ TEST_CASE("the next run of a member is admitted at its first call, whatever its 
   }
 }
 
-TEST_CASE("a reminder goes only to a peer that has a run id") {
-  for (const std::uint64_t run_id : {0, 1}) {
-    Pair pair;
-    pair.begin_two(1, run_id);
-    pair.meet();
-    pair.one.link.send({{MemberId(1), MemberId(2), LogReminder{}}});
-    pair.run(Duration::seconds(1));
-    CHECK(pair.two->messages.size() == run_id);
-  }
-}
-
 /// A connection to the peer port from a process that is not a peer.
 struct UnknownCaller final : port::ConnectionUser {
-  UnknownCaller(NetworkSim& network, int port, std::string says) : connection(network.connect(port)) {
+  UnknownCaller(NetworkSim& network, int port, std::string says)
+      : UnknownCaller(network.connect(port), std::move(says)) {}
+  UnknownCaller(std::unique_ptr<port::Connection> opened, std::string says) : connection(std::move(opened)) {
     connection->set_user(*this);
     if (!says.empty()) connection->write(std::move(says));
   }
@@ -212,6 +204,56 @@ struct UnknownCaller final : port::ConnectionUser {
   std::unique_ptr<port::Connection> connection;
 };
 
+/// The first frame of a member of 0.5, and the ping or pong behind it, which ends after the token.
+std::string greeting_of_0_5(FrameKind kind, std::string first, FrameKind ping) {
+  std::string frames;
+  append_frame(frames, kind, first);
+  append_frame(frames, ping, std::string("\0\7\0\0", 4));
+  return frames;
+}
+
+TEST_CASE("a caller that is too old is told what to do, and none of its messages passes") {
+  const std::string hello = encode(Hello{identity(2), MemberId(1), Lane::urgent});
+  for (const bool pings_first : {true, false}) {
+    Pair pair;
+    pair.two.reset();
+    pair.one.link.set_peers({peer(2, 102)});
+    Rope says;
+    if (pings_first) says.tail() = greeting_of_0_5(FrameKind::hello, hello, FrameKind::ping);
+    if (!pings_first) append_frame(says.tail(), FrameKind::hello, hello);
+    append_message(says, heartbeat(2, 1, 1));
+    const UnknownCaller caller(pair.network, port_of(1), std::move(says).join());
+    pair.run(Duration::seconds(1));
+    CHECK(pair.one.messages.empty());
+    CHECK(caller.is_closed);
+    CHECK((caller.heard.find("first run 0.9 on all members") != std::string::npos) == pings_first);
+  }
+}
+
+TEST_CASE("a called member that is too old gets no message, and is logged once") {
+  struct TooOld final : port::Acceptor {
+    void on_accepted(std::unique_ptr<port::Connection> connection) override {
+      calls.emplace_back(std::move(connection),
+                         greeting_of_0_5(FrameKind::welcome, encode(Welcome{identity(2)}), FrameKind::pong));
+    }
+    std::deque<UnknownCaller> calls;
+  };
+  Pair pair;
+  pair.two.reset();
+  TooOld too_old_member;
+  const auto listener = std::move(pair.network.listen("127.0.0.1", port_of(2), too_old_member)).value();
+  listener->accept();
+  pair.one.link.set_peers({peer(2, 102)});
+  for (int i = 0; i < 1'000; ++i) {
+    pair.one.link.send({heartbeat(1, 2, 1)});
+    pair.run(Duration::milliseconds(10));
+  }
+  CHECK(pair.one.link.counts().messages_sent == 0);
+  CHECK(pair.one.events.empty());
+  CHECK(pair.one.lines.size() == 1);
+  CHECK(pair.one.reasons("no connection to a peer: refused") == std::vector{too_old(MemberId(2)).sentence});
+}
+
 TEST_CASE("invalid bytes, clients and forged hellos are refused, and logged once a minute") {
   Pair pair;
   pair.meet();
@@ -220,6 +262,7 @@ TEST_CASE("invalid bytes, clients and forged hellos are refused, and logged once
   std::string hello;
   append_frame(hello, FrameKind::hello,
                encode(Hello{{MemberId(2), ClusterId(9), DataId(102), Incarnation(1)}, MemberId(1), Lane::bulk}));
+  append_frame(hello, FrameKind::ping, encode(Ping()));
   std::string long_message(frame_header_bytes, '\0');
   long_message[3] = '\x7f';
   std::string invalid_message;

@@ -80,8 +80,7 @@ void PeerChannel::queue(Envelope message) {
     append_message(frame, message);
     return call_->part(std::move(frame).join());
   }
-  const bool knows_reminders = is_connected() && answering()->run_id.is_known();
-  if (holds_alternative<LogReminder>(message.message) && !knows_reminders) return;
+  if (holds_alternative<LogReminder>(message.message) && !is_connected()) return;
   const std::uint64_t bytes = size_bytes(message);
   // A wrong MTU can also break the TLS handshake.
   if (!is_connected()) context_.health.on_sent(now(), peer_, lane_, bytes);
@@ -189,10 +188,7 @@ bool PeerChannel::is_at_url(const OutgoingConnection& connection) const {
   return connection.address() && std::ranges::count(addresses_, *connection.address()) > 0;
 }
 
-bool PeerChannel::is_provisional() const {
-  // Versions before 0.6 close the former connection at the next hello, which loses the messages in flight.
-  return !is_at_url(*current_) || (current_->has_old_certificates() && current_->urls_index());
-}
+bool PeerChannel::is_provisional() const { return !is_at_url(*current_) || current_->has_old_certificates(); }
 
 bool PeerChannel::wants_call() const {
   return !addresses_.empty() && successor_ == nullptr && (!is_connected() || is_provisional());
@@ -265,7 +261,7 @@ void PeerChannel::use(OutgoingConnection& connection) {
 }
 
 void PeerChannel::on_pong(OutgoingConnection& connection, const Ping& pong) {
-  if (&connection != current_ && &connection != successor_) on_replacement(connection);
+  if (&connection != current_ && &connection != successor_) on_first_pong(connection);
   if (&connection != current_) return;
   const std::optional<PeerAddress>& address = connection.address();
   using enum PeerProcess::Route;
@@ -273,15 +269,12 @@ void PeerChannel::on_pong(OutgoingConnection& connection, const Ping& pong) {
     return connection.end(Ending::silent, "the process at the peer's former URL may run on a copy");
   PeerChannel& other = *context_.link.channel(peer_, lane_ == Lane::bulk ? Lane::urgent : Lane::bulk);
   if (pong.number == 0 && other.is_connected() && !other.is_at_url(*other.current_) &&
-      other.answering()->run_id.is_known() && *other.answering() != connection.answering())
+      *other.answering() != connection.answering())
     other.current_->end(Ending::silent, other_process);
   if (address && (address->is_encrypted || !pong.wants_reversal || allows_plain(urls_)))
     reversal_dialer_.on_pong(pong, *address, connection.answering().incarnation);
-  // Versions before 0.6 do not say it, but they send to a run that they neither refuse nor ask for a connection.
-  const bool confirms =
-      pong.urls_index ? pong.confirms_caller : !pong.wants_reversal && context_.link.acceptor().is_admitted(peer_);
   const bool is_awaited = pong.number == 0 || pings_.is_probing();
-  const std::optional<Duration> round_trip = pings_.on_pong(now(), pong.number, confirms);
+  const std::optional<Duration> round_trip = pings_.on_pong(now(), pong.number, pong.confirms_caller);
   if (lane_ == Lane::urgent) {
     if (round_trip) traffic_.round_trip_nanoseconds.record(static_cast<std::uint64_t>(round_trip->nanoseconds()));
     if (round_trip) compare_clocks(pong.clock, *round_trip);
@@ -290,7 +283,7 @@ void PeerChannel::on_pong(OutgoingConnection& connection, const Ping& pong) {
   if (is_awaited) context_.link.acceptor().review_soon();
   if (successor_ != nullptr && pings_.has_answered(draining_ping_)) return use(*successor_);
   // A peer that was down may need the URLs to respond.
-  if (pong.number == 0 && pong.urls_index && context_.directory.has_news_for(*pong.urls_index)) probe();
+  if (pong.number == 0 && context_.directory.has_news_for(pong.urls_index)) probe();
 }
 
 void PeerChannel::compare_clocks(WallTime theirs, Duration round_trip) {
@@ -309,7 +302,7 @@ void PeerChannel::compare_clocks(WallTime theirs, Duration round_trip) {
                                {"rtt", duration_field(round_trip)}}}});
 }
 
-void PeerChannel::on_replacement(OutgoingConnection& connection) {
+void PeerChannel::on_first_pong(OutgoingConnection& connection) {
   if (is_connected() && *answering() != connection.answering()) current_->end(Ending::silent, other_process);
   if (!is_connected()) return use(connection);
   close_calls(connection);
@@ -365,11 +358,7 @@ void PeerChannel::on_ended(const OutgoingConnection& connection, Ending ending, 
     failures_ = 0;
     back_off();
   }
-  // A peer before 0.6 closes the former connection at the next hello, and is not gone.
-  const bool is_replaced =
-      &connection == current_ && !connection.urls_index() &&
-      (successor_ != nullptr || (call_ != nullptr && call_->state() != OutgoingConnection::State::dialing));
-  on_failure(connection, is_replaced ? Ending::silent : ending, why);
+  on_failure(connection, ending, why);
   if (!is_connected() && successor_ != nullptr) use(*successor_);
 }
 

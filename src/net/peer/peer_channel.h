@@ -87,7 +87,8 @@ class PeerChannel final : private port::Task {
   // Events of the connections.
   void on_pong(OutgoingConnection& connection, const Ping& pong);
   void compare_clocks(WallTime theirs, Duration round_trip);
-  void on_replacement(OutgoingConnection& connection);
+  /// The connection carries the messages at once, or after the current one has delivered its own.
+  void on_first_pong(OutgoingConnection& connection);
   void on_waiting_process(OutgoingConnection& connection);
   void on_refusal(const OutgoingConnection& connection, const Refusal& refusal);
   void on_data_refused();

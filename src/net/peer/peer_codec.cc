@@ -8,7 +8,7 @@
 namespace metastore::net {
 namespace {
 
-/// Change this with every change that older members cannot read. Versions are not negotiated yet.
+/// Peers must have the same text here, so a change of it rules out a rolling upgrade.
 constexpr std::string_view protocol = "metastore-peer-1";
 constexpr std::size_t sentence_bytes_max = 800;
 
@@ -47,6 +47,13 @@ bool has_data_id(const PeerIdentity& identity, DataId known) {
   return known == DataId::under_etcd() && identity.incarnation.is_converted();
 }
 
+Refusal too_old(MemberId peer) {
+  return {RefusalReason::not_a_peer,
+          "member " + raft::describe(peer) +
+              " runs MetaStore 0.5 or older; for a rolling upgrade, first run 0.9 on all members, or else stop all "
+              "members and upgrade them together"};
+}
+
 std::string encode(const Hello& hello) {
   std::string bytes;
   Encoder out(bytes);
@@ -82,8 +89,7 @@ std::string encode(const Ping& ping) {
   out.tagged(ping.run_id);
   out.u64(ping.wants_reversal ? 1 : 0);
   out.tagged(ping.token);
-  if (!ping.urls_index) return bytes;
-  out.tagged(*ping.urls_index);
+  out.tagged(ping.urls_index);
   out.boolean(ping.has_replicated);
   out.boolean(ping.confirms_caller);
   out.tagged(ping.urls.index);
@@ -157,12 +163,10 @@ std::optional<Welcome> decode_welcome(BytesView bytes) {
   return whole(in, Welcome{decode_identity(in)});
 }
 
-Ping decode_ping(BytesView bytes) {
+std::optional<Ping> decode_ping(BytesView bytes) {
   Decoder in(bytes);
-  Ping ping{in.u64(), in.at_end() ? RunId() : in.tagged<RunId>(), !in.at_end() && in.u64() == 1,
-            in.at_end() ? TokenHash() : in.tagged<TokenHash>()};
-  if (in.at_end()) return ping;
-  ping.urls_index = in.tagged<LogIndex>();
+  Ping ping{in.u64(), in.tagged<RunId>(), in.u64() == 1, in.tagged<TokenHash>(), in.tagged<LogIndex>()};
+  if (!in.ok()) return std::nullopt;
   ping.has_replicated = in.boolean();
   ping.confirms_caller = in.boolean();
   ping.urls.index = in.tagged<LogIndex>();

@@ -34,7 +34,7 @@ struct PeerIdentity {
   ClusterId cluster;
   DataId data_id;
   Incarnation incarnation;
-  /// Not in a hello or a welcome, whose bytes are fixed: the first Ping behind them has it. 0 in versions before 0.4.
+  /// Not in a hello or a welcome, whose bytes are fixed: the first Ping behind them has it.
   RunId run_id;
   bool operator==(const PeerIdentity&) const = default;
 };
@@ -81,27 +81,24 @@ struct CommittedUrls {
   std::map<MemberId, std::vector<std::string>> members;
 };
 
-/// A ping, or its pong. Versions before 0.4 send and read only the number.
+/// A ping, or its pong. A new field goes to the end, because a peer ignores the bytes after the fields that it knows.
 struct Ping {
   std::uint64_t number = 0;
-  RunId run_id;                 ///< The sender's.
-  bool wants_reversal = false;  ///< In a pong: the sender cannot dial the caller for this lane.
-  TokenHash token = {};         ///< In the ping behind a hello, from 0.5 on: that of the sender's flags.
-  // From 0.6 on.
-  std::optional<LogIndex> urls_index = {};  ///< Of the newest URLs that the sender knows.
-  bool has_replicated = false;              ///< See PeerDirectory.
+  RunId run_id;                  ///< The sender's.
+  bool wants_reversal = false;   ///< In a pong: the sender cannot dial the caller for this lane.
+  TokenHash token = {};          ///< In the ping behind a hello: that of the sender's flags.
+  LogIndex urls_index = {};      ///< Of the newest URLs that the sender knows.
+  bool has_replicated = false;   ///< See PeerDirectory.
   bool confirms_caller = false;  ///< In a pong: of the caller's member, this run was the last one to get messages.
   CommittedUrls urls = {};       ///< Empty unless the receiver has reported a lower index.
-  // From 0.7 on.
+  // A sender may leave out the rest.
   std::uint64_t report_number = 0;  ///< Rises within a run. 0: there is no report.
   HealthReport report = {};
   bool is_receiving = false;  ///< Bytes of an unfinished large message arrive from the receiver of this ping.
   bool wants_probes = false;  ///< A large message of the sender is lost.
   std::size_t padding = 0;    ///< So many zeros follow the report.
-  // From 0.9 on.
-  WallTime clock = {};  ///< The sender's, in a pong on the urgent lane. It is only for a warning. 0: none.
-  // From 0.10 on.
-  std::uint64_t memory_limit_bytes = 0;  ///< The sender's. 0: not told.
+  WallTime clock = {};        ///< The sender's, in a pong on the urgent lane. It is only for a warning. 0: none.
+  std::uint64_t memory_limit_bytes = 0;  ///< The sender's. 0: not told, as by the previous release.
 };
 
 enum class RefusalReason : std::uint8_t {
@@ -123,6 +120,9 @@ struct Refusal {
   std::string sentence;
   bool operator==(const Refusal&) const = default;
 };
+
+/// For the member whose ping or pong decode_ping() does not accept.
+Refusal too_old(MemberId peer);
 
 /// The members of a cluster. For a process that is not a member yet, does not know whether it still is one, or does not
 /// know the sender.
@@ -147,8 +147,8 @@ std::string encode_inquiry();
 std::string encode(const Roster& roster);
 std::optional<Hello> decode_hello(BytesView bytes);
 std::optional<Reversal> decode_reversal(BytesView bytes);
-/// A missing field is 0.
-Ping decode_ping(BytesView bytes);
+/// None if it ends before `urls_index`: the sender is too old to be a peer.
+std::optional<Ping> decode_ping(BytesView bytes);
 bool is_inquiry(BytesView bytes);
 /// Unprintable characters of URLs are replaced.
 std::optional<Roster> decode_roster(BytesView bytes);

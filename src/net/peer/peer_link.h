@@ -65,7 +65,7 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
  private:
   /// An unknown member has connected. It may have been added while this member was down, and may lead by now. So the
   /// known peers are asked who belongs to the cluster. They may have left for good by now, so the caller sends its
-  /// roster too, unless it is of an older version. Also runs when a roster has arrived.
+  /// roster too. Also runs when a roster has arrived.
   void run() override;
   void learn(const Roster& roster);
   void connect();

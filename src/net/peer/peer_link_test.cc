@@ -196,6 +196,7 @@ TEST_CASE("a silent peer is reported as lost, not as unreachable") {
   NetworkSim network(world, Prng(1, "network"), calm);
   SilentPeer silent;
   append_frame(silent.says, FrameKind::welcome, encode(Welcome{identity(2)}));
+  append_frame(silent.says, FrameKind::pong, encode(Ping()));
   const auto listener = std::move(network.listen("", port_of(2), silent)).value();
   listener->accept();
   Member one(world, network, identity(1));
@@ -213,6 +214,7 @@ TEST_CASE("the queue for a peer that reads nothing is bounded") {
   SilentPeer silent;
   silent.is_reading_paused = true;
   append_frame(silent.says, FrameKind::welcome, encode(Welcome{identity(2)}));
+  append_frame(silent.says, FrameKind::pong, encode(Ping()));
   const auto listener = std::move(network.listen("", port_of(2), silent)).value();
   listener->accept();
   Member one(world, network, identity(1), limits);

@@ -11,18 +11,9 @@ class PeerProcess {
  public:
   enum class Route : std::uint8_t { url, former_url, reversed };
 
-  /// Whether a caller is another process than `holder`, which gets the messages and may be null. None if only the run
-  /// id in the caller's first ping can tell.
-  static std::optional<bool> is_other(const PeerIdentity* holder, const PeerIdentity& caller, bool has_pinged) {
-    if (holder == nullptr) return false;
-    if (holder->incarnation != caller.incarnation) return true;
-    if (!holder->run_id.is_known()) return false;
-    return has_pinged ? std::optional(holder->run_id != caller.run_id) : std::nullopt;
-  }
-
   /// Takes the sender of a pong as the member. Returns false if it may run on a copy.
   bool accept(const PeerIdentity& sender, Route route, const Ping& pong) {
-    if (route == Route::former_url && pong.urls_index && !pong.has_replicated) return false;
+    if (route == Route::former_url && !pong.has_replicated) return false;
     if (route == Route::url) dialed_ = sender;
     accepted_ = sender;
     return true;

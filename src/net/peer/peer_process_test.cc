@@ -7,23 +7,12 @@ namespace {
 
 using enum PeerProcess::Route;
 
-TEST_CASE("a copy with the same incarnation is known only by its run id") {
-  const PeerIdentity holder = identity(2, 5, 70);
-  CHECK(PeerProcess::is_other(nullptr, holder, false) == false);
-  CHECK(PeerProcess::is_other(&holder, identity(2, 6), false) == true);
-  CHECK(!PeerProcess::is_other(&holder, identity(2, 5), false).has_value());
-  CHECK(PeerProcess::is_other(&holder, identity(2, 5, 71), true) == true);
-  CHECK(PeerProcess::is_other(&holder, holder, true) == false);
-  const PeerIdentity without_run_id = identity(2, 5);
-  CHECK(PeerProcess::is_other(&without_run_id, without_run_id, false) == false);
-}
-
 TEST_CASE("a process at a former URL is the member only if it has replicated") {
   PeerProcess process;
   const PeerIdentity sender = identity(2, 5, 70);
-  CHECK(!process.accept(sender, former_url, {.urls_index = LogIndex(1)}));
+  CHECK(!process.accept(sender, former_url, {}));
   CHECK(!process.is_accepted(sender));
-  CHECK(process.accept(sender, former_url, {.urls_index = LogIndex(1), .has_replicated = true}));
+  CHECK(process.accept(sender, former_url, {.has_replicated = true}));
   CHECK(process.is_accepted(sender));
 }
 

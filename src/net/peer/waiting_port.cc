@@ -52,7 +52,7 @@ class WaitingPort::Caller final : private port::ConnectionUser, private port::Ta
   void listen_to(const Frame& frame) {
     if (!call_) return run();
     if (frame.kind == FrameKind::ping) {
-      call_->token = decode_ping(frame.payload).token;
+      call_->token = decode_ping(frame.payload).value_or(Ping()).token;
       return;
     }
     if (frame.kind == FrameKind::roster) call_->roster = decode_roster(frame.payload);

@@ -1,6 +1,6 @@
 // The peer port of a process that has not started a member yet. It answers inquiries and hellos with a
 // welcome of incarnation 0, which no member has. To the member that has dialed it, that welcome is the request to take
-// a member's place. Older versions take it for a wrong answer. It must never let a message of Raft pass.
+// a member's place. It must never let a message of Raft pass.
 #ifndef METASTORE_NET_PEER_WAITING_PORT_H_
 #define METASTORE_NET_PEER_WAITING_PORT_H_
 

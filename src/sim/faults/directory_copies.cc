@@ -97,8 +97,7 @@ void DirectoryCopies::start_clone(const Machine& original) {
 }
 
 bool DirectoryCopies::hears_original(const Machine& machine) const {
-  const net::PeerIdentity* const run = machine.is_down() ? nullptr : machine.peer_link().answering(original_);
-  return run != nullptr && run->run_id.is_known();
+  return !machine.is_down() && machine.peer_link().answering(original_) != nullptr;
 }
 
 void DirectoryCopies::see(const Machine& machine) {

@@ -82,8 +82,7 @@ struct SnapshotPart {
   METASTORE_FIELDS(term, image, number, is_last, checksum, state_hash, rows);
 };
 
-/// The leader of `term` reminds a peer that it has acknowledged the log up to `index` in that term. Versions before 0.4
-/// do not know this message, and the peer link drops it for them.
+/// The leader of `term` reminds a peer that it has acknowledged the log up to `index` in that term.
 struct LogReminder {
   Term term;
   LogIndex index;
