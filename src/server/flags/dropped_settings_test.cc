@@ -170,10 +170,18 @@ TEST_CASE("dropped: a check of names or revocations needs a port that demands ce
   }
 }
 
+TEST_CASE("dropped: a guard of our own with etcd's prefix") {
+  check_refused({.words = {"--trusted-ca-file=ca"}, .variables = {"ETCD_CLIENT_CERT_ALLOWED_CN=a"}},
+                "METASTORE_CLIENT_CERT_ALLOWED_CN");
+  check_refused({.variables = {"ETCD_ENABLE_KEYS_ROUTES=false"}}, "METASTORE_ENABLE_KEYS_ROUTES=false");
+  check_refused({.variables = {"ETCD_ENGINE=memory"}}, "METASTORE_ENGINE");
+}
+
 TEST_CASE("dropped: a password refuses only a new cluster, and its value is not printed") {
   for (const Start& start : std::vector<Start>{{.variables = {"METASTORE_INITIAL_ROOT_PASSWORD=hidden"}},
                                                {.variables = {"METASTORE_INITIAL_ROOT_PASSWORD_FILE="}},
                                                {.variables = {"ETCD_INITIAL_ROOT_PASSWORD_FILE="}},
+                                               {.variables = {"ETCD_INITIAL_ROOT_PASSWORD_FILE=hidden"}},
                                                {.variables = {"ETCD_ROOT_PASSWORD=hidden"}},
                                                {.variables = {"ETCD_ROOT_PASSWORD_FILE=hidden"}, .file = "name: a"},
                                                {.variables = {"BITNAMI_APP_NAME=etcd", "METASTORE_ROOT_PASSWORD=a"}},

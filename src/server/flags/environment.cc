@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <map>
 
-#include "core/base/limits.h"
-#include "core/base/urls.h"
 #include "server/flags/dropped_settings.h"
 
 namespace metastore::server {
@@ -14,20 +12,6 @@ constexpr std::string_view etcd_prefix = "ETCD_";
 constexpr std::string_view own_prefix = "METASTORE_";
 /// Clients such as Patroni and Calico find the server's CA by these. They ask for no check of clients.
 constexpr std::string_view variables_of_clients[] = {"ETCD_CACERT", "ETCD_CA_CERT", "ETCD_CA_CERT_FILE"};
-
-bool is_number(std::string_view text) {
-  return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
-}
-
-/// Whether `list` has the form name=number,... with names of existing limits.
-bool is_of_limits(std::string_view list) {
-  const std::vector<std::string_view> parts = parts_of(list);
-  return std::all_of(parts.begin(), parts.end(), [](std::string_view part) {
-    const std::string_view name = part.substr(0, part.find('='));
-    const bool exists = limit_named(name) != nullptr || is_retired_limit(name);
-    return exists && is_number(part.substr(std::min(name.size() + 1, part.size())));
-  });
-}
 
 class Reader {
  public:
@@ -59,11 +43,8 @@ class Reader {
     }
     for (const cli::AbsentFlag& flag : cli::absent_flags()) note(flag);
     for (const cli::FlagRow& row : cli::member_flags()) {
-      if (!row.is_own()) continue;
-      for (const std::string_view prefix : {own_prefix, etcd_prefix}) {
-        const std::string name = cli::variable_of(prefix, row.name);
-        if (is_meant(row.name, prefix, value_of(name))) set(row, name);
-      }
+      const std::string name = cli::variable_of(own_prefix, row.name);
+      if (row.is_own() && is_meant(row.name, value_of(name))) set(row, name);
     }
     for (const auto& [name, value] : variables_) {
       flags_.warnings.push_back("unrecognized environment variable " + std::string(name));
@@ -107,29 +88,12 @@ class Reader {
     variables_.erase(found);
   }
 
-  /// Whether a variable named like one of our own flags is meant to set it. Earlier versions used the prefix ETCD_ for
-  /// these flags. Such a variable counts only if its value cannot come from another program.
-  bool is_meant(std::string_view flag, std::string_view prefix, std::string_view value) const {
-    if (value.empty() || flag == "help-limits") return false;
-    const bool needs_cluster = flag == "id" || flag == "grpc-addr" || flag == "port" || flag == "join";
-    if (prefix == own_prefix && !needs_cluster) return true;
-    if (flag == "client-cert-allowed-cn" || flag == "enable-keys-routes") return true;
-    if (flag == "console" || flag == "auto-rejoin" || flag == "eager-watch-progress") return false;
-    if (flag == "avoid-sick-members" || flag == "initial-root-password-file") return true;
-    if (flag == "auto-disarm-nospace" || flag == "metrics-heaviest") return true;
-    if (flag == "engine") return value == "lmdb" || value == "memory";
-    if (flag == "limits") return is_of_limits(value);
-    if (flag == "cluster") return is_former_cluster(value);
-    // The rest counts only in the short form. Kubernetes sets PORT variables to URLs.
+  /// Whether the variable of one of our own flags is meant to set it.
+  bool is_meant(std::string_view flag, std::string_view value) const {
+    if (flag != "id" && flag != "grpc-addr" && flag != "port" && flag != "join") return flag != "help-limits";
+    // These count only in the short form. Kubernetes sets PORT variables to URLs.
     const bool is_url = value.find("://") != std::string_view::npos;
     return flags_.given.contains("cluster") && (!is_url || (flag == "grpc-addr" && value.starts_with("http")));
-  }
-
-  bool is_former_cluster(std::string_view value) const {
-    const bool has_id =
-        flags_.given.contains("id") || is_number(value_of("METASTORE_ID")) || is_number(value_of("ETCD_ID"));
-    const bool is_etcds = flags_.given.contains("name") || flags_.given.contains("initial-cluster");
-    return has_id && !is_etcds && parse_urls(value).ok();
   }
 
   Flags& flags_;

@@ -351,24 +351,18 @@ TEST_CASE("variables of other programs do not stop a start") {
   }
 }
 
-TEST_CASE("our own flags have METASTORE_ variables, and old ETCD_ ones if their value is unambiguous") {
-  for (const std::string prefix : {"METASTORE_", "ETCD_"}) {
-    const std::string cluster = prefix + "CLUSTER=http://127.0.0.1:1,http://127.0.0.1:2";
-    const std::string id = prefix + "ID=2";
-    const std::string port = prefix + "PORT=9122";
-    const std::string limits = prefix + "LIMITS=txn_ops_max=7";
-    const std::string engine = prefix + "ENGINE=memory";
-    const Configuration configuration =
-        configure(parse_flags({}, Words{port, id, cluster, limits, engine}).value()).value();
-    CHECK(configuration.member.config.name == "m2");
-    CHECK(configuration.initial_cluster.size() == 2);
-    CHECK(configuration.listen_client_urls == std::vector<Url>{{"http", "127.0.0.1", 9122}});
-    CHECK(configuration.member.config.limits.txn_ops_max == 7);
-    CHECK_FALSE(configuration.keeps_state);
-    CHECK(configuration.warnings.empty());
-    const std::string wrong = prefix + "ID=3";
-    CHECK(outcome({}, {cluster, wrong}).find("--id must be from 1 to 2") != std::string::npos);
-  }
+TEST_CASE("our own flags have METASTORE_ variables") {
+  const std::string cluster = "METASTORE_CLUSTER=http://127.0.0.1:1,http://127.0.0.1:2";
+  const Words variables = {"METASTORE_PORT=9122", "METASTORE_ID=2", cluster, "METASTORE_LIMITS=txn_ops_max=7",
+                           "METASTORE_ENGINE=memory"};
+  const Configuration configuration = configure(parse_flags({}, variables).value()).value();
+  CHECK(configuration.member.config.name == "m2");
+  CHECK(configuration.initial_cluster.size() == 2);
+  CHECK(configuration.listen_client_urls == std::vector<Url>{{"http", "127.0.0.1", 9122}});
+  CHECK(configuration.member.config.limits.txn_ops_max == 7);
+  CHECK_FALSE(configuration.keeps_state);
+  CHECK(configuration.warnings.empty());
+  CHECK(outcome({}, {cluster, "METASTORE_ID=3"}).find("--id must be from 1 to 2") != std::string::npos);
   CHECK(outcome({}, {"METASTORE_ENGINE=docker"}).find("--engine must be 'lmdb' or 'memory'") != std::string::npos);
   CHECK(outcome({"--cluster=http://127.0.0.1:1", "--id=1"}, {"ETCD_PORT=tcp://10.0.0.1:2379"}).starts_with(warned));
 }
