@@ -123,7 +123,7 @@ class BlockReader : public Decoder {
     Fields::visit(value, [this, former_names](std::string_view names, auto&... fields) {
       const Target targets[] = {{&fields, &read_into<std::remove_reference_t<decltype(fields)>>}...};
       if constexpr (std::is_same_v<T, watch::Hub> || std::is_same_v<T, Replica>) (note_moved(fields), ...);
-      read_fields(names, former_names.empty() ? names : former_names, targets);
+      read_fields(names, former_names.empty() ? names : former_names, targets, std::is_same_v<T, Limits>);
     });
     if (!ok()) return;
     if constexpr (requires { redaction_->apply(value); }) {
@@ -180,8 +180,9 @@ class BlockReader : public Decoder {
     }
   }
 
-  /// A field that the anchor does not have keeps its first value. Those of released builds only are skipped.
-  void read_fields(std::string_view names, std::string_view saved, std::span<const Target> targets) {
+  /// A field that the anchor does not have keeps its first value. A retired field is skipped, so its type must be
+  /// known.
+  void read_fields(std::string_view names, std::string_view saved, std::span<const Target> targets, bool are_numbers) {
     if (is_anchor_) saved = saved_names();
     if (saved == names) {
       for (const Target& target : targets) target.read(*this, target.field);
@@ -195,7 +196,7 @@ class BlockReader : public Decoder {
         targets[place].read(*this, targets[place].field);
       } else if (const auto moved = moved_.find(name); moved != moved_.end()) {
         moved->second.read(*this, moved->second.field);
-      } else if (is_retired_limit(name) || std::ranges::count(retired_numbers, name) > 0) {
+      } else if (are_numbers || std::ranges::count(retired_numbers, name) > 0) {
         u64();
       } else if (name == "outvote_") {
         RetiredOutvoteCheck unused;

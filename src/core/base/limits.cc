@@ -37,8 +37,6 @@ std::string flag_of(Limit limit) {
   return limit == &Limits::memory_bytes_max ? "--memory-limit" : "--limits=" + std::string(name(limit));
 }
 
-bool is_retired_limit(std::string_view name) { return std::ranges::count(retired_limits, name) > 0; }
-
 LogLine limit_line(Limit limit, LogSource source) {
   return {LogLevel::warn, limit_message, {{"limit", std::string(name(limit))}}, source};
 }

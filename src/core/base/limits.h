@@ -122,19 +122,6 @@ inline constexpr std::uint64_t no_bound = std::uint64_t{1} << 40;
     "idle timeout of a connection to a peer; four times as long for its bulk connection")                              \
   X(connections_refused_max, 100, "connections", "connections beyond connections_max that still get an error")
 
-/// Limits of released versions that no longer exist. --limits, traces and scenarios may still name them, without
-/// effect.
-inline constexpr std::string_view retired_limits[] = {
-    // clang-format off
-    "backup_erases_max", "backup_rest_us", "backup_slice_bytes", "compaction_wait_ms", "connection_frames_max",
-    "connection_reply_bytes_max", "connection_send_bytes_max", "fetched_bytes_max", "hash_bytes_a_step", "hashes_told",
-    "large_txn_rest_ns", "large_txns_pending_max", "light_read_bytes",
-    "light_share_percent", "log_held_bytes_max", "others_read_bytes", "peer_ping_ms", "peer_receive_bytes_max",
-    "peer_retry_max_ms", "peer_retry_min_ms", "peer_strangers_max", "ranges_credit_bytes", "snapshot_bytes_a_step",
-    "snapshot_held_bytes_max", "snapshot_hold_ms", "snapshot_silence_ms", "turn_read_bytes", "turn_write_bytes",
-    // clang-format on
-};
-
 /// The smallest --memory-limit.
 inline constexpr std::uint64_t memory_bytes_min = 32 << 20;
 
@@ -164,7 +151,6 @@ Limit limit_named(std::string_view name);
 std::string_view name(Limit limit);
 /// How an operator sets it: "--limits=streams_max".
 std::string flag_of(Limit limit);
-bool is_retired_limit(std::string_view name);
 
 }  // namespace metastore
 

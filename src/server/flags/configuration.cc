@@ -236,24 +236,20 @@ std::optional<std::uint64_t> limit_value(std::string_view name, std::string_view
 }
 
 /// `list`: name=value,... It overrides limits that other flags set.
-Verdict set_limits(std::string_view list, Limits& limits, std::vector<std::string>& warnings) {
+Verdict set_limits(std::string_view list, Limits& limits) {
   while (!list.empty()) {
     const std::string_view setting = list.substr(0, list.find(','));
     list.remove_prefix(std::min(setting.size() + 1, list.size()));
     const std::size_t equals = setting.find('=');
     const std::string name(setting.substr(0, equals));
     const Limit limit = limit_named(name);
-    if (equals == std::string_view::npos || (limit == nullptr && !is_retired_limit(name))) {
+    if (equals == std::string_view::npos || limit == nullptr) {
       return "--limits: '" + std::string(setting) + "' is not name=value with a name of --help-limits";
     }
     const std::string text(setting.substr(equals + 1));
     const std::optional<std::uint64_t> value = limit_value(name, text);
     if (!value) return "--limits: '" + text + "' is not a number for " + name;
-    if (limit == nullptr) {
-      warnings.push_back("--limits: " + name + " is no longer a limit, and is ignored");
-    } else {
-      limits.*limit = *value;
-    }
+    limits.*limit = *value;
   }
   return Done{};
 }
@@ -284,7 +280,7 @@ Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& ga
   const Duration silence = std::max(flags.raft_read_timeout, flags.raft_write_timeout);
   limits.peer_silence_ms =
       static_cast<std::uint64_t>(std::clamp(silence, peer_silence_min, peer_silence_max).milliseconds());
-  if (const Verdict verdict = set_limits(flags.limits, limits, warnings); !verdict) return verdict.error();
+  if (const Verdict verdict = set_limits(flags.limits, limits); !verdict) return verdict.error();
   if (limits.memory_bytes_max < memory_bytes_min) return std::string("--memory-limit must be at least 32MiB");
   return limits;
 }

@@ -31,15 +31,13 @@ TEST_CASE("every refusal is counted, and a few are logged with the flag that rai
                                                           {"times", std::uint64_t{101}}});
 }
 
-TEST_CASE("a small machine lowers defaults, --limits overrides them, and retired names are accepted") {
+TEST_CASE("a small machine lowers defaults, and --limits overrides them") {
   CHECK(limits_for_memory(std::uint64_t{1} << 40, default_quota_bytes) == Limits());
-  const std::vector<std::string_view> arguments = {"--limits=others_read_bytes=1,streams_max=1000000"};
+  const std::vector<std::string_view> arguments = {"--limits=streams_max=1000000"};
   const auto configuration = configure(parse_flags(arguments, {}).value(), 128 << 20);
   REQUIRE(configuration.ok());
   CHECK(configuration.value().member.config.limits.streams_max == 1'000'000);
   CHECK(configuration.value().member.config.limits.value_cache_bytes == 32 << 20);
-  CHECK(configuration.value().warnings.back() == "--limits: others_read_bytes is no longer a limit, and is ignored");
-  for (const std::string_view retired : retired_limits) CHECK(limit_named(retired) == nullptr);
 }
 
 TEST_CASE("the usable memory and cores are the lowest limits of the control groups") {

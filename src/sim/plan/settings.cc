@@ -338,7 +338,6 @@ std::string read_plan(std::string_view lines, Plan& plan) {
 #define METASTORE_READ_LIMIT(name, value, unit, reason) reader("limit " #name, plan.limits.name);
   METASTORE_LIMITS(METASTORE_READ_LIMIT)
 #undef METASTORE_READ_LIMIT
-  for (const std::string_view retired : retired_limits) reader.values.erase("limit " + std::string(retired));
   if (!reader.wrong.empty()) return "no such value: " + reader.wrong + "=" + given.find(reader.wrong)->second;
   if (!reader.values.empty()) return "no such setting: " + reader.values.begin()->first;
   if (plan.members == 0 || plan.machines() > 7) return "members and newcomers: 1 to 7";
