@@ -5,7 +5,6 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,7 +15,6 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/base/text.h"
 #include "storage/posix/file_posix.h"
 #include "storage/wal_segment.h"
 
@@ -235,19 +233,9 @@ bool PosixFiles::is_held(const std::string& path) {
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (descriptor < 0) return false;
   struct flock whole{.l_type = F_RDLCK};
-  struct stat file{};
   const bool is_found = ::fcntl(descriptor, F_OFD_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
-  const bool is_known = ::fstat(descriptor, &file) == 0;
   ::close(descriptor);
-  if (is_found || !is_known) return is_found;
-  // Source: proc_locks(5).
-  const std::string id = " " + hexadecimal(major(file.st_dev), 2) + ":" + hexadecimal(minor(file.st_dev), 2) + ":" +
-                         std::to_string(file.st_ino) + " ";
-  std::ifstream locks("/proc/locks");
-  for (std::string line; std::getline(locks, line);) {
-    if (line.find(id) != std::string::npos && line.find("WRITE") != std::string::npos) return true;
-  }
-  return false;
+  return is_found;
 }
 
 StorageStatus PosixFiles::link(std::string_view from, std::string_view to) {

@@ -27,8 +27,7 @@ class PosixFiles final : public port::Files {
   static port::StorageResult<std::unique_ptr<PosixFiles>> open_existing(const std::string& directory);
   /// Whether a process has locked the file exclusively. False if it cannot be opened.
   static bool is_locked(const std::string& path);
-  /// The same for the lock of open_exclusively(). This takes no lock, so it cannot make a member's start fail. It
-  /// misses a release before 0.7 that runs in another PID namespace.
+  /// The same for the lock of open_exclusively(). This takes no lock, so it cannot make a member's start fail.
   static bool is_held(const std::string& path);
   /// One file outside any data directory.
   static port::StorageResult<std::unique_ptr<port::File>> open_to_read(const std::string& path);
