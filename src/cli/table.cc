@@ -225,7 +225,6 @@ constexpr FlagRow explain[] = {
     {boolean, "elections", "", "", "Each leader change, with its cause."},
     {boolean, "prefix", "", "", "Take the key as a prefix. As in etcdctl, this flag has no value.", {}, "Flags"},
     {text, "client", "CLIENT", "", "With --watch or --slower-than: only this user, host or host:port."},
-    {boolean, "json", "", "", ""},
     from_time, to_time};
 constexpr FlagRow replay[] = {
     {text, "until", "WHEN", "", "Stop after an event (1234), at a time of the trace (12.5s) or of the member's log "

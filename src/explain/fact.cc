@@ -60,7 +60,7 @@ std::string lines_of(const Fact& fact) {
   const std::size_t hidden = count > 2 * each_end + 1 ? count - 2 * each_end : 0;
   for (std::size_t i = 0; i < count; ++i) {
     if (i == each_end && hidden > 0) {
-      lines += std::string(28, ' ') + "... " + std::to_string(hidden) + " more, which --json lists\n";
+      lines += std::string(28, ' ') + "... " + std::to_string(hidden) + " more, which -w json lists\n";
       i += hidden;
     }
     const Fact& detail = fact.details[i];

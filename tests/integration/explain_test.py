@@ -31,7 +31,7 @@ def run(*words, status=0):
 
 
 def explain(*words):
-    return json.loads(run(SIMULATOR, "explain", *words, "--json"))["facts"]
+    return json.loads(run(SIMULATOR, "explain", *words, "-w", "json"))["facts"]
 
 
 def picked(facts, *names):
@@ -267,7 +267,7 @@ class OneMember(Case):
         self.watch(server, MARKUP)
         self.http.put_all([MARKUP, b"\xff\x00"], MARKUP)
         server.terminate()
-        for words in (("explain", self.trace, "--key", "", "--prefix"), ("explain", self.trace, "--watch", "--json"),
+        for words in (("explain", self.trace, "--key", "", "--prefix"), ("explain", self.trace, "--watch", "-wjson"),
                       ("explain", self.trace, "--watch"), ("replay", self.trace, "--print")):
             output = run(SIMULATOR, *words)
             self.assertIn("ключ", output)

@@ -117,7 +117,7 @@ Options options_of(cli::Arguments& flags) {
   if (flags.has("until") && flags.command->name != "replay")
     options.until = Instant() + flags.duration("until", "1ns", "10000d");
   options.is_trace_wanted = flags.is_on("trace") || flags.is_on("print");
-  options.writes_json = flags.writes_json() || flags.is_on("json");
+  options.writes_json = flags.writes_json();
   options.is_plan_wanted = flags.is_on("print-plan");
   options.are_hashes_wanted = flags.is_on("hashes");
   for (const std::string& event : flags.all("until-event")) options.until_events.push_back(*parse_count(event));
