@@ -100,25 +100,24 @@ class Follow(unittest.TestCase):
                 wait_until(lambda: checker.metric("updated") > checker.metric("covered") + 3)
 
     def test_it_checks_a_run_from_before_the_times_in_its_metrics_file(self):
-        for version, lacking in ("0.8", "nothing"), ("0.7", "trace_|covered"):
-            with self.subTest(version), Server(METASTORE) as member:
-                checker = self.follow(member)
-                self.put_and_await(member, checker)
-                checker.finish()
-                checked = checker.metric("checked_seconds")
-                # The clock has stepped back since.
-                text = re.sub(r"((?:position|checked|covered)_timestamp_seconds{.*} )\d", r"\g<1>4",
-                              checker.metrics_path.read_text())
-                checker.metrics_path.write_text(re.sub(rf".*checker_({lacking}).*\n", "", text))
-                for _ in range(2):
-                    member.terminate()
-                    HttpClient(self, member.start().endpoint).put_all(["k"])
-                checker = self.follow(member)
-                wait_until(lambda checker=checker: ", run 3," in checker.log())
-                checker.finish()
-                self.assertIn(", run 2,", checker.log())
-                self.assertGreater(checker.metric("checked_seconds"), checked)
-                self.assertLessEqual(checker.metric("covered"), checker.metric("updated"))
+        with Server(METASTORE) as member:
+            checker = self.follow(member)
+            self.put_and_await(member, checker)
+            checker.finish()
+            checked = checker.metric("checked_seconds")
+            # The clock has stepped back since.
+            text = re.sub(r"((?:position|checked|covered)_timestamp_seconds{.*} )\d", r"\g<1>4",
+                          checker.metrics_path.read_text())
+            checker.metrics_path.write_text(text)
+            for _ in range(2):
+                member.terminate()
+                HttpClient(self, member.start().endpoint).put_all(["k"])
+            checker = self.follow(member)
+            wait_until(lambda: ", run 3," in checker.log())
+            checker.finish()
+            self.assertIn(", run 2,", checker.log())
+            self.assertGreater(checker.metric("checked_seconds"), checked)
+            self.assertLessEqual(checker.metric("covered"), checker.metric("updated"))
 
     def test_it_takes_no_lock_sends_no_signal_and_writes_nothing(self):
         with Server(METASTORE) as member:

@@ -33,8 +33,6 @@ CheckerFigures::CheckerFigures(std::string_view text)
       checked_until_{sample_in(text, "checked_timestamp_seconds")},
       checked_(Duration::nanoseconds(sample_in(text, "checked_seconds_total"))),
       skipped_(Duration::nanoseconds(sample_in(text, "skipped_seconds_total"))) {
-  // The files of 0.7 lack it.
-  if (covered_until_ == WallTime()) covered_until_ = checked_until_;
   for (std::size_t i = 0; i < std::size(oracle_table); ++i)
     violations_[static_cast<Oracle>(i)] = static_cast<std::uint64_t>(sample_in(text, violations_of(i)));
 }
