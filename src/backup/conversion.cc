@@ -9,7 +9,6 @@
 #include "backup/restore.h"
 #include "backup/reversion.h"
 #include "backup/snapshot_file.h"
-#include "core/base/base64.h"
 #include "core/base/text.h"
 #include "core/base/urls.h"
 #include "core/replica/stored/cluster_version.h"
@@ -108,15 +107,6 @@ StorageResult<DatabaseSurvey> check_machine(port::Files& files, const MachineLim
   conversion.has_logins = survey.value().has_logins;
   const std::string& version = survey.value().cluster_version;
   conversion.etcd_version = version.substr(0, version.rfind('.'));
-  for (const auto& [role, range_end] : survey.value().roles_with_empty_start) {
-    const std::string call =
-        R"({"role":)" + json_string(role, JsonStyle::plain) + R"(,"range_end":")" + encode_base64(range_end) + "\"}";
-    conversion.notes.push_back(
-        "The role '" + to_notation(role) +
-        "' has a range whose first key is empty. It permits nothing, as in etcd, but MetaStore "
-        "0.6 would permit the whole range. etcdctl cannot revoke it, so POST this to /v3/auth/role/revoke as root: " +
-        call);
-  }
   for (const auto& need :
        {check_disk(files, survey.value(), machine, false), check_memory(survey.value(), machine, conversion.notes)}) {
     if (!need) return need.error();

@@ -59,11 +59,6 @@ class SurveyTally final : public port::RowVisitor {
       if (const std::optional<ChangeKey> change = decode_change(value)) compacted_ = change->revision.main;
     }
     if (bucket_ == buckets::auth && key == etcd_keys::auth_enabled) survey_.has_logins = value == "\1";
-    if (const auto role = bucket_ == buckets::roles ? kv::decode_role(value) : std::nullopt) {
-      for (const auth::Permission& one : role->permissions()) {
-        if (one.key.empty()) survey_.roles_with_empty_start.emplace_back(key, one.range_end);
-      }
-    }
     if (bucket_ == buckets::members) survey_.has_peers = !last_key_.empty();
     if (bucket_ == buckets::cluster && key == etcd_keys::cluster_version) survey_.cluster_version = value;
     if (bucket_ == buckets::meta && key == etcd_keys::applied_index)

@@ -27,8 +27,6 @@ struct DatabaseSurvey {
   std::string cluster_version;
   bool has_peers = false;
   bool has_logins = false;
-  /// With the end of that range. See auth::EmptyStart.
-  std::vector<std::pair<std::string, std::string>> roles_with_empty_start;
   std::uint64_t checkpoint_bytes = 0;
   // As a member would charge them.
   std::uint64_t kept_bytes = 0;

@@ -1,6 +1,5 @@
 """What users of etcd 3.4 to 3.6 meet when they come to us."""
 
-import re
 import select
 import subprocess
 import unittest
@@ -26,7 +25,7 @@ class OlderEtcd(unittest.TestCase):
         etcdctl(member.endpoint, "auth", "enable")
         done = subprocess.run([METASTORE, "preflight", *member.command()[1:]], capture_output=True, text=True,
                               check=True)
-        self.assertRegex(done.stderr, r"role 'wide'.*\n(.*\n)*.*etcd 3\.4\.\d+ may serve.*transaction.*Patroni")
+        self.assertRegex(done.stderr, r"etcd 3\.4\.\d+ may serve.*transaction.*Patroni")
         member.terminate()
         member.binary = METASTORE
         member.start()
@@ -38,9 +37,6 @@ class OlderEtcd(unittest.TestCase):
         self.assertRegex(member.log(), 'denied a call.*KV/Compact","user":"app","remote":"127')
         self.assertIn(member.log().count("Cluster/MemberList"), range(1, 50))
         self.assertRegex(member.log(), "denied a call.*KV/Put")
-        token = {"Authorization": http.call("auth/authenticate", name="root", password="word")["token"]}
-        advice = re.search(r"POST this to (\S+) as root: (.*)", done.stderr)
-        self.assertEqual(http.request("POST", *advice.groups(), token)[0], 200)
 
     def test_the_directory_of_an_installer_is_converted_only_at_another_path(self):
         def refusal(*words):
