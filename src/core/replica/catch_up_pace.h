@@ -23,6 +23,7 @@ class CatchUpPace {
   /// Called with all messages of a turn, after its checkpoint was taken.
   /// `is_applying_delayed`: committed entries wait for the engine, so further ones pile up in the log.
   void run(std::vector<Envelope>& messages, bool is_applying_delayed = false);
+  void on_replaced() {}
   Instant wake_at(Instant) const { return Instant::never(); }
 
  private:

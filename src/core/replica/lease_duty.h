@@ -30,6 +30,7 @@ class LeaseDuty {
   void keep_alive(Instant now, const StreamRequest& message, Effects& effects);
   void answer_keep_alives(Instant now, Effects& effects);
 
+  void on_replaced() {}
   Instant wake_at(Instant now) const;
 
  private:

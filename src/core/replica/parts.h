@@ -1,5 +1,6 @@
-// The parts of a replica. Each has one task. Its wake_at(now) returns when it next has something to do, or `now` if it
-// has work left.
+// The parts of a replica. Each has one task, and these two functions:
+// - wake_at(now) returns when it next has something to do, or `now` if it has work left.
+// - on_replaced() forgets what it knows of the applied state, which a snapshot has just replaced.
 #ifndef METASTORE_CORE_REPLICA_PARTS_H_
 #define METASTORE_CORE_REPLICA_PARTS_H_
 
@@ -98,6 +99,17 @@ struct Parts {
                    prefetcher, values, pace, replacements, quotas, health, initial_root, rewrites, update_replies,
                    records);
 };
+
+/// Calls `function` with all parts. The binding names each one, so a new part does not compile until it is here.
+auto with_all(auto& parts, const auto& function) {
+  auto& [checkpoints, snapshots, leader, changes, proposals, update_replies, large_transactions, rewrites, leader_calls,
+         logins, leases, space, comparison, records, key_hashes, backups, compactions, defragmentation, transfers,
+         publication, peers, prefetcher, values, pace, replacements, quotas, health, initial_root] = parts;
+  return function(checkpoints, snapshots, leader, changes, proposals, update_replies, large_transactions, rewrites,
+                  leader_calls, logins, leases, space, comparison, records, key_hashes, backups, compactions,
+                  defragmentation, transfers, publication, peers, prefetcher, values, pace, replacements, quotas,
+                  health, initial_root);
+}
 
 }  // namespace metastore
 

@@ -237,16 +237,7 @@ Instant Replica::wake_at(Instant now) const {
       calls_.scheduler.has_more() || router_.can_resume()) {
     return now;
   }
-  // The binding names every part, so that a new part does not compile without its own wake_at().
-  const auto& [checkpoints, snapshots, leader, changes, proposals, update_replies, large_transactions, rewrites,
-               leader_calls, logins, leases, space, comparison, records, key_hashes, backups, compactions,
-               defragmentation, transfers, publication, peers, prefetcher, values, pace, replacements, quotas, health,
-               initial_root] = parts_;
-  const auto earliest = [now](const auto&... part) { return std::min({part.wake_at(now)...}); };
-  return std::min({earliest(checkpoints, snapshots, leader, changes, proposals, update_replies, large_transactions,
-                            rewrites, leader_calls, logins, leases, space, comparison, records, key_hashes, backups,
-                            compactions, defragmentation, transfers, publication, peers, prefetcher, values, pace,
-                            replacements, quotas, health, initial_root),
+  return std::min({with_all(parts_, [now](const auto&... part) { return std::min({part.wake_at(now)...}); }),
                    state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(),
                    calls_.watches.wake_at(), calls_.large_answers.wake_at(), calls_.refuses_deferred_at});
 }
@@ -407,8 +398,6 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
   Image image = parts_.snapshots.take_installed(event);
   end_readers(effects);
   state_.has_store = true;
-  // The snapshot skips the entries that would show the outcome of earlier proposals. These time out at their deadlines.
-  parts_.proposals.forget_all();
   image.applier->continue_figures(*state_.applier);
   // Whatever revokes a token raises the revision.
   if (const auth::Accounts& accounts = image.applier->accounts();
@@ -422,13 +411,7 @@ void Replica::on_snapshot_installed(const ImageInstalled& event, Effects& effect
   state_.cluster_version = std::move(image.cluster_version);
   state_.applied_index = image.applied.index;
   if (keeps_applied_) note_applied(image.applied.term, nullptr);
-  parts_.quotas.on_replaced();
-  parts_.comparison.vote().on_replaced();
-  parts_.records.on_replaced();
-  parts_.peers.on_replaced();
-  parts_.checkpoints.on_replaced();
-  parts_.space.on_file(0);
-  parts_.compactions.on_replaced();
+  with_all(parts_, [](auto&... part) { (part.on_replaced(), ...); });
   calls_.watches.on_replaced(state_.store());
   effects.log_lines.push_back({LogLevel::info,
                                "applied snapshot",

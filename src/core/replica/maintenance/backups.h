@@ -35,6 +35,7 @@ class Backups {
   /// A compaction has freed records of this size. The engine keeps them while a backup reads it.
   void on_freed(std::uint64_t bytes);
   bool is_idle() const { return backups_.empty(); }
+  void on_replaced() {}
   Instant wake_at(Instant now) const;
 
  private:

@@ -25,6 +25,7 @@ class Defragmentation {
   void run(Instant now, Effects& effects);
   bool is_engine_told() const { return is_engine_told_; }
   void on_done(Instant now, const Defragmented& event, Effects& effects);
+  void on_replaced() {}
   Instant wake_at(Instant) const { return Instant::never(); }
   bool is_under_way() const { return is_under_way_; }
   HealthStatus health() const;

@@ -24,6 +24,7 @@ class KeyHashes {
   /// Ends all requests, because a snapshot has replaced the state that they hash.
   void end_all(ErrorCode error, Effects& effects);
   bool is_idle() const { return pending_.empty(); }
+  void on_replaced() {}
   Instant wake_at(Instant now) const;
 
  private:

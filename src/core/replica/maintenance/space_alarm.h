@@ -50,6 +50,7 @@ class SpaceAlarm {
                Effects& effects);
   /// Proposes to raise or to clear the alarm, if that is due.
   void run(Instant now, Effects& effects);
+  void on_replaced() { on_file(0); }
   Instant wake_at(Instant) const { return Instant::never(); }
 
  private:

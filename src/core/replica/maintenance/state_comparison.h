@@ -40,6 +40,7 @@ class StateComparison {
   void on_baseline(Instant now, BytesView rows, Effects& effects) { baseline_.take(now, rows, effects); }
   /// Marks the next point, reports this member's hash, and raises alarms.
   void run(Instant now, Effects& effects);
+  void on_replaced() { vote_.on_replaced(); }
   Instant wake_at(Instant now) const;
 
  private:

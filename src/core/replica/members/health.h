@@ -60,6 +60,7 @@ class Health {
   bool needs_read() const { return read_waits_since_ != Instant::never() && !is_reading(); }
   /// Whether peers report, and none of them reaches `member`.
   bool is_reported_down(Instant now, MemberId member) const;
+  void on_replaced() {}
   /// Never: heartbeats and election timeouts bring enough turns.
   Instant wake_at(Instant) const { return Instant::never(); }
 

@@ -20,6 +20,7 @@ class InitialRoot {
   /// Whether clients must wait.
   bool is_pending() const;
   void run(Instant now, Effects& effects);
+  void on_replaced() {}
   /// Never: it waits only for entries.
   Instant wake_at(Instant) const { return Instant::never(); }
 

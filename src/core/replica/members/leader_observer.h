@@ -25,6 +25,7 @@ class LeaderObserver {
   void await(RequestId stream, Instant until) { awaiting_.emplace(until, stream); }
   /// Ends the streams that require a leader once none has been known for three election timeouts (etcd: Every call).
   void end_leaderless_streams(Instant now, Effects& effects);
+  void on_replaced() {}
   Instant wake_at(Instant now) const;
 
   MemberId leader() const { return leader_; }

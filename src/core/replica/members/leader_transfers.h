@@ -24,6 +24,7 @@ class LeaderTransfers {
   /// Whether a member that stops should wait: it may win an election, or resign() waits for an answer of a voter.
   bool is_resigning() const { return is_resigning_; }
   void answer_finished(Effects& effects);
+  void on_replaced() {}
   /// Never, because Raft wakes the replica when a transfer times out.
   Instant wake_at(Instant) const { return Instant::never(); }
 

@@ -35,6 +35,7 @@ class Publication {
   bool serves() const { return serves_; }
   void on_attributes(kv::MemberAttributes attributes, Effects& effects);
   void on_cluster_version(std::string version, Effects& effects);
+  void on_replaced() {}
   Instant wake_at(Instant now) const { return needs_round() ? now : Instant::never(); }
 
  private:

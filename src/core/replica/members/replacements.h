@@ -22,6 +22,7 @@ class Replacements {
   void on_request(Instant now, MemberId from, const ReplacementRequest& request);
   /// As the leader: takes the next step of the replacement that is under way.
   void run(Instant now, Effects& effects);
+  void on_replaced() {}
   /// Never, because heartbeats wake a leader that has peers.
   Instant wake_at(Instant) const { return Instant::never(); }
   bool is_damaged() const { return is_damaged_; }

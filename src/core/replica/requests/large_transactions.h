@@ -27,6 +27,7 @@ class LargeTransactions {
   /// The member has done so much work on an entry. See kv::Applier::work_bytes().
   void on_work(std::uint64_t bytes) { work_bytes_ += bytes; }
   void forget_late();
+  void on_replaced() {}
   Instant wake_at(Instant now) const;
 
  private:

@@ -50,6 +50,7 @@ class LeaderCalls {
   void reply_to_peers(Effects& effects);
 
   void forget_late();
+  void on_replaced() {}
   Instant wake_at(Instant now) const;
 
  private:

@@ -26,6 +26,7 @@ class Logins {
   /// The entry that issues the token was the last to be applied. Requires: awaits(key).
   void on_applied(Waiting::Key key, const Result<Bytes>& reply, Effects& effects);
   void forget_late();
+  void on_replaced() {}
   Instant wake_at(Instant) const { return Instant::never(); }
 
  private:

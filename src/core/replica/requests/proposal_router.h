@@ -50,8 +50,8 @@ class ProposalRouter {
   /// Takes out the proposal that became this applied entry, if this member made it. Proposals that the entry proves
   /// lost are held, to be proposed again.
   std::optional<Waiting::Key> take(const raft::Entry& entry);
-  /// Called when a snapshot is installed: the log can no longer show the outcome of earlier proposals.
-  void forget_all() { proposals_.forget_all(); }
+  /// The log can no longer show the outcome of earlier proposals. They time out at their deadlines.
+  void on_replaced() { proposals_.forget_all(); }
   void forget_late();
   /// For a removed member: refuses the proposals that can never be applied, so that clients may repeat them elsewhere.
   void refuse_lost(Effects& effects);

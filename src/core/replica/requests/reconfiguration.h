@@ -40,6 +40,7 @@ class Reconfiguration {
   void report_missing_majority(Instant now, Effects& effects);
   /// The member table and Raft's configuration name the same voters and learners.
   void check_invariants() const;
+  void on_replaced() {}
   Instant wake_at(Instant) const { return Instant::never(); }
 
  private:

@@ -35,6 +35,7 @@ class Rewrites {
   /// Whether the next committed entry is a rewrite that must wait for a checkpoint.
   bool delays_next_entry() const;
   void forget_late();
+  void on_replaced() {}
   Instant wake_at(Instant now) const;
 
  private:

@@ -22,6 +22,7 @@ class UpdateReplies {
 
   void add(Waiting::Key key, Bytes message) { replies_.push_back({key, std::move(message)}); }
   void run(Instant now, Effects& effects);
+  void on_replaced() {}
   Instant wake_at(Instant) const { return Instant::never(); }
 
  private:

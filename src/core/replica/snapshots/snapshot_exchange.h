@@ -46,6 +46,7 @@ class SnapshotExchange {
   Revision pinned() const { return sender_.pinned(); }
   void give_up_before(Revision revision) { sender_.give_up_before(revision); }
 
+  void on_replaced() {}
   Instant wake_at(Instant now) const;
 
  private:

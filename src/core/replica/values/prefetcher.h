@@ -19,6 +19,7 @@ class Prefetcher {
 
   /// Releases the values of applied entries, and holds those of new ones.
   void run();
+  void on_replaced() {}
   Instant wake_at(Instant) const { return Instant::never(); }
 
  private:

@@ -22,6 +22,7 @@ class ValueCache {
   std::optional<mvcc::Holder> on_fetched(const Fetched& event, Effects& effects);
   /// Called at the very end of a turn, when no reader holds or releases any more.
   void run(Effects& effects);
+  void on_replaced() {}
   Instant wake_at(Instant now) const;
 
  private:
