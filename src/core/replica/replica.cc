@@ -101,10 +101,23 @@ void Replica::step(const Input& input, Effects& effects) {
 }
 
 void Replica::end_turn(Instant now, Effects& effects) {
+  advance_state(now, effects);
+  propose_due(now, effects);
+  flush_raft(now, effects);
+  serve_clients(now, effects);
+  // Only a new start can load the former store again.
+  effects.lacks_store = !state_.has_store && (!parts_.snapshots.is_receiving() || state_.is_leader() ||
+                                              parts_.snapshots.received_bytes() > state_.memory.usable());
+  // Resignations are not saved state, so emit them in this turn.
+  effects.resignations = std::exchange(state_.raft_output.resignations, {});
+  effects.wake_at = wake_at(now);
+  if (trail_) last_trail_ = std::exchange(*trail_, {});
+}
+
+void Replica::advance_state(Instant now, Effects& effects) {
   router_.resume(now, effects);
   if (router_.is_stopping()) parts_.transfers.resign(now);
   make_room_for_snapshot(effects);
-  // Apply committed entries first: they change the state, which can make new proposals due.
   parts_.leases.stop_if_deposed();
   parts_.proposals.forget_committed();
   apply_committed(now, effects);
@@ -112,6 +125,9 @@ void Replica::end_turn(Instant now, Effects& effects) {
   state_.expire_tokens(now);
   parts_.compactions.run(now, effects);
   charge_memory();
+}
+
+void Replica::propose_due(Instant now, Effects& effects) {
   // What has waited for a lease checkpoint goes first. On a slow log, the next checkpoint is already due.
   parts_.comparison.run_baseline(now, effects);
   parts_.leases.answer_keep_alives(now, effects);
@@ -130,8 +146,9 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.records.run(now, effects);
   parts_.publication.run(now, effects);
   parts_.initial_root.run(now, effects);
+}
 
-  // Everything that the turn gathered leaves together: one log write, one message per peer, one ReadIndex round.
+void Replica::flush_raft(Instant now, Effects& effects) {
   parts_.publication.begin_round(now);
   if ((calls_.reads.has_gathered() || parts_.health.needs_read()) && state_.has_leader()) {
     ASSERT(state_.raft.read_index(now, calls_.reads.begin_round(), state_.raft_output).ok());
@@ -149,8 +166,9 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.backups.run(now, effects);
   parts_.checkpoints.take_if_due(now, effects);
   parts_.pace.run(effects.messages, awaits_checkpoint());
+}
 
-  // Answer requests and streams, within this step's budget.
+void Replica::serve_clients(Instant now, Effects& effects) {
   router_.take_confirmed_reads();
   read_server_.run(now, effects);
   parts_.leases.answer_keep_alives(now, effects);
@@ -176,13 +194,6 @@ void Replica::end_turn(Instant now, Effects& effects) {
   parts_.prefetcher.run();
   parts_.values.run(effects);
   charge_memory();
-  // Only a new start can load the former store again.
-  effects.lacks_store = !state_.has_store && (!parts_.snapshots.is_receiving() || state_.is_leader() ||
-                                              parts_.snapshots.received_bytes() > state_.memory.usable());
-  // Resignations are not saved state, so emit them in this turn.
-  effects.resignations = std::exchange(state_.raft_output.resignations, {});
-  effects.wake_at = wake_at(now);
-  if (trail_) last_trail_ = std::exchange(*trail_, {});
 }
 
 void Replica::grant(Effects& effects) {

@@ -92,8 +92,16 @@ class Replica {
  private:
   void on_peer_message(Instant now, const Envelope& envelope, Effects& effects);
 
-  // Work at the end of a turn.
+  /// Runs the four phases below, in their order.
   void end_turn(Instant now, Effects& effects);
+  /// Applies committed entries. They change the state, which can make new proposals due.
+  void advance_state(Instant now, Effects& effects);
+  void propose_due(Instant now, Effects& effects);
+  /// Everything that the turn has gathered leaves together: one log write, one message per peer, one ReadIndex round.
+  void flush_raft(Instant now, Effects& effects);
+  /// Responds to requests and streams, within this step's budget.
+  void serve_clients(Instant now, Effects& effects);
+
   void apply_committed(Instant now, Effects& effects);
   /// Returns false if the entry continues in the next step.
   bool apply_command(Instant now, const raft::Entry& entry, Effects& effects);
