@@ -40,12 +40,8 @@ Bytes recipe_response(BytesView header, BytesView second_field = {}) {
 
 /// Its header has a revision at which `leader` led, although the store may be further.
 Bytes observed(BytesView store_header, std::int64_t revision, const KeyValueView& leader) {
-  using F = proto::ResponseHeader;
-  kv::Header header;
-  ASSERT(kv::read_fields(store_header, kv::field(F::cluster_id, header.cluster), kv::field(F::member_id, header.member),
-                         kv::field(F::raft_term, header.term)));
   return kv::build_message([&](auto& out) {
-    kv::write_header(out, header, Revision(revision));
+    kv::write_header(out, kv::read_header(store_header), Revision(revision));
     out.text(proto::LeaderResponse::kv, leader.encoded);
   });
 }

@@ -1,5 +1,7 @@
 #include "core/kv/response.h"
 
+#include "core/base/assert.h"
+#include "core/kv/fields.h"
 #include "core/kv/message.h"
 #include "core/proto/field_numbers.h"
 
@@ -93,6 +95,14 @@ Bytes encode(const Header& header, const AlarmResponse& response) {
       });
     }
   });
+}
+
+Header read_header(BytesView message) {
+  using F = proto::ResponseHeader;
+  Header header;
+  auto& [cluster, member, term] = header;
+  ASSERT(read_fields(message, field(F::cluster_id, cluster), field(F::member_id, member), field(F::raft_term, term)));
+  return header;
 }
 
 }  // namespace metastore::kv

@@ -30,13 +30,17 @@ struct Header {
 /// Writes the header, which is field 1 of each response. `out`: see message.h.
 template <typename Out>
 void write_header(Out& out, const Header& header, Revision revision) {
+  // Here and in read_header(), the binding names every field, so that a new one cannot be left out.
   out.message(proto::RangeResponse::header, [&] {
-    out.varint(proto::ResponseHeader::cluster_id, header.cluster);
-    out.varint(proto::ResponseHeader::member_id, header.member);
+    const auto& [cluster, member, term] = header;
+    out.varint(proto::ResponseHeader::cluster_id, cluster);
+    out.varint(proto::ResponseHeader::member_id, member);
     out.varint(proto::ResponseHeader::revision, revision);
-    out.varint(proto::ResponseHeader::raft_term, header.term);
+    out.varint(proto::ResponseHeader::raft_term, term);
   });
 }
+/// Requires: write_header() has written `message`, the content of that field.
+Header read_header(BytesView message);
 
 /// Which part of a record a reply contains.
 enum class Shown : std::uint8_t { all, all_but_value, all_but_value_and_lease };
