@@ -9,6 +9,7 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "core/base/integer.h"
+#include "core/base/text.h"
 
 namespace metastore::archive {
 
@@ -42,11 +43,6 @@ std::uint32_t u32_at(BytesView bytes, std::size_t offset) {
 
 /// A head has 0 for entries and 1 for a base, so these two swap their numbers.
 std::uint64_t code_of(FileKind kind) { return static_cast<std::uint64_t>(kind) ^ (is_note(kind) ? 0 : 1); }
-
-std::string padded(std::uint64_t number, std::size_t digits) {
-  const std::string text = std::to_string(number);
-  return std::string(digits - std::min(digits, text.size()), '0') + text;
-}
 
 /// Differences wrap around, so that no file can cause an overflow.
 std::int64_t wrapped_sum(std::int64_t a, std::int64_t b) {
@@ -95,8 +91,8 @@ std::optional<FileName> FileName::parse(std::string_view text) {
 }
 
 std::string FileName::text() const {
-  return member + "-" + padded(series, 3) + "-" + std::to_string(data_id.value()) + "-" + padded(first.value(), 12) +
-         "-" + padded(last.value(), 12) + "-" + std::to_string(unix_seconds) + "-" + std::to_string(bytes) +
+  return member + "-" + decimal(series, 3) + "-" + std::to_string(data_id.value()) + "-" + decimal(first.value(), 12) +
+         "-" + decimal(last.value(), 12) + "-" + std::to_string(unix_seconds) + "-" + std::to_string(bytes) +
          std::string(endings[static_cast<std::size_t>(kind)]);
 }
 

@@ -4,6 +4,7 @@
 #include "cli/help.h"
 #include "cli/parser.h"
 #include "core/base/json_text.h"
+#include "core/base/text.h"
 
 namespace metastore::cli {
 namespace {
@@ -13,8 +14,8 @@ Exit show_version(const Arguments& arguments) {
   JsonText json;
   for (const auto& [label, value] : arguments.program.version) {
     lines += std::string(label) + ": " + value + "\n";
-    std::string snake_case;
-    for (const char letter : label) snake_case += letter < 'A' ? '_' : static_cast<char>(letter | 0x20);
+    std::string snake_case = lower_case(label);
+    std::ranges::replace_if(snake_case, [](char letter) { return letter < 'a'; }, '_');
     json.string(snake_case, value);
   }
   return {0, arguments.writes_json() ? json.line() : lines};

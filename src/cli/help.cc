@@ -5,6 +5,7 @@
 #include "cli/absent_flags.h"
 #include "core/base/json_text.h"
 #include "core/base/limits.h"
+#include "core/base/text.h"
 
 namespace metastore::cli {
 namespace {

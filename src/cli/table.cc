@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cli/member_flags.h"
+#include "core/base/text.h"
 
 namespace metastore::cli {
 namespace {
@@ -478,18 +479,9 @@ bool is_flag_of_any_command(std::string_view name) {
 }
 
 std::string variable_of(std::string_view prefix, std::string_view flag) {
-  std::string name(prefix);
-  for (const char c : flag) name += c == '-' ? '_' : c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+  std::string name = std::string(prefix) + upper_case(flag);
+  std::ranges::replace(name, '-', '_');
   return name;
-}
-
-std::vector<std::string_view> split(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  while (!text.empty()) {
-    parts.push_back(text.substr(0, text.find(separator)));
-    text.remove_prefix(std::min(parts.back().size() + 1, text.size()));
-  }
-  return parts;
 }
 
 }  // namespace metastore::cli

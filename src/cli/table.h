@@ -78,8 +78,6 @@ const FlagRow* find_flag(const CommandRow& command, std::string_view name);
 bool is_flag_of_any_command(std::string_view name);
 /// "ETCD_DATA_DIR" for "ETCD_" and "data-dir".
 std::string variable_of(std::string_view prefix, std::string_view flag);
-/// An empty text has no parts.
-std::vector<std::string_view> split(std::string_view text, char separator);
 
 }  // namespace metastore::cli
 

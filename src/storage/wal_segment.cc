@@ -1,5 +1,6 @@
 #include "storage/wal_segment.h"
 
+#include "core/base/integer.h"
 #include "core/base/text.h"
 #include "core/host/port/remedy.h"
 
@@ -10,16 +11,6 @@ namespace {
 constexpr std::string_view suffix = ".wal";
 constexpr std::size_t digits = 16;
 
-std::optional<std::uint64_t> parse_hex(std::string_view text) {
-  std::uint64_t value = 0;
-  for (const char c : text) {
-    const std::size_t digit = std::string_view("0123456789abcdef").find(c);
-    if (digit == std::string_view::npos) return std::nullopt;
-    value = value << 4 | digit;
-  }
-  return value;
-}
-
 }  // namespace
 
 std::string file_name(const Segment& segment) {
@@ -27,13 +18,10 @@ std::string file_name(const Segment& segment) {
 }
 
 std::optional<Segment> parse_segment_name(std::string_view name) {
-  if (name.size() != 2 * digits + 1 + suffix.size() || name[digits] != '-' || !name.ends_with(suffix)) {
-    return std::nullopt;
-  }
-  const std::optional<std::uint64_t> sequence = parse_hex(name.substr(0, digits));
-  const std::optional<std::uint64_t> first_index = parse_hex(name.substr(digits + 1, digits));
-  if (!sequence || !first_index) return std::nullopt;
-  return Segment{*sequence, LogIndex(*first_index)};
+  if (name.size() <= digits) return std::nullopt;
+  const auto number_at = [name](std::size_t at) { return to_integer<std::uint64_t>(name.substr(at, digits), 16); };
+  const Segment segment{number_at(0).value_or(0), LogIndex(number_at(digits + 1).value_or(0))};
+  return name == file_name(segment) ? std::optional(segment) : std::nullopt;
 }
 
 port::StorageResult<std::vector<Segment>> list_segments(port::Files& files, std::string_view directory) {

@@ -42,7 +42,10 @@ PURE_HEADERS = {
     "absl/container/btree_map.h", "absl/container/btree_set.h", "absl/container/inlined_vector.h", "xxhash.h",
 }
 PURE_HEADERS_OF = {
-    "core/base": {"absl/time/civil_time.h"},  # The calendar, without a clock or a zone.
+    "core/base": {
+        "absl/time/civil_time.h",  # The calendar, without a clock or a zone.
+        "absl/strings/ascii.h", "absl/strings/escaping.h", "absl/strings/str_join.h", "absl/strings/str_split.h",
+    },
     "core/replica": {"nlohmann/json.hpp"},  # etcd writes a member into its configuration change as JSON.
     "backup": {"nlohmann/json.hpp"},  # Its v2 store is JSON too.
     "archive": {"zstd.h"},  # The simulator does not compress.

@@ -19,7 +19,6 @@ _SPELLINGS = [
     ("std::__cxx11::", "std::"),
     ("std::basic_string<char, std::char_traits<char>, std::allocator<char> >", "std::string"),
     ("std::basic_string_view<char, std::char_traits<char> >", "std::string_view"),
-    ("absl::lts_20220623::", "absl::"),
 ]
 # Sections of what may change while the program runs. .data.rel.ro is written once, by the loader.
 # An entry whose flags hold a d is the section itself.
@@ -35,7 +34,8 @@ def spelled(symbol):
     """A demangled name as a person would write it."""
     for long, short in _SPELLINGS:
         symbol = symbol.replace(long, short)
-    return symbol
+    # Abseil's inner namespace and its type for strings differ between versions.
+    return re.sub(r"absl::(lts_|debian)\d+::", "absl::", symbol).replace("absl::string_view", "std::string_view")
 
 
 def symbols(archives):

@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "api/grpc/gzip.h"
+#include "core/base/integer.h"
 #include "core/base/text.h"
 
 namespace metastore::api {
@@ -23,13 +24,6 @@ constexpr std::array timeout_units = {
     TimeoutUnit{'H', 3'600'000'000'000},
 };
 constexpr std::int64_t timeout_value_max = 99'999'999;
-
-int hexadecimal_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return -1;
-}
 
 }  // namespace
 
@@ -149,13 +143,13 @@ std::string percent_decode(std::string_view text) {
   std::string decoded;
   decoded.reserve(text.size());
   for (std::size_t i = 0; i < text.size(); ++i) {
-    const int high = text[i] == '%' && i + 2 < text.size() ? hexadecimal_digit(text[i + 1]) : -1;
-    const int low = high >= 0 ? hexadecimal_digit(text[i + 2]) : -1;
-    if (low < 0) {
+    const bool is_escape = text[i] == '%' && i + 2 < text.size();
+    const auto byte = is_escape ? to_integer<std::uint8_t>(text.substr(i + 1, 2), 16) : std::nullopt;
+    if (!byte) {
       decoded.push_back(text[i]);
       continue;
     }
-    decoded.push_back(static_cast<char>(high << 4 | low));
+    decoded.push_back(static_cast<char>(*byte));
     i += 2;
   }
   return decoded;

@@ -85,14 +85,6 @@ std::string body_too_large(std::uint64_t bytes_max) {
   return "the body exceeds " + std::to_string(bytes_max) + " bytes";
 }
 
-std::string lower_case(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return lower;
-}
-
 std::string_view http_reason(int status) {
   for (const Reason& reason : reasons) {
     if (reason.status == status) return reason.text;

@@ -59,8 +59,6 @@ struct ResponseParts {
 std::string header_line(std::string_view name, std::string_view value);
 /// All headers of `response` that do not depend on the version of HTTP. Only a whole response states its length.
 std::string header_lines(const HttpResponse& response, bool is_whole);
-/// Of ASCII letters.
-std::string lower_case(std::string_view text);
 
 /// The reasons for status 431 and status 413.
 std::string headers_too_large(std::uint64_t bytes_max);

@@ -4,6 +4,7 @@
 
 #include "core/base/base64.h"
 #include "core/base/integer.h"
+#include "core/base/text.h"
 
 namespace metastore::api {
 namespace {

@@ -6,6 +6,7 @@
 
 #include "core/base/base64.h"
 #include "core/base/sha1.h"
+#include "core/base/text.h"
 
 namespace metastore::api {
 namespace {

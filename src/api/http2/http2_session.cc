@@ -7,6 +7,7 @@
 #include "api/http2/http2_stream.h"
 #include "api/json/json_gateway.h"
 #include "core/base/assert.h"
+#include "core/base/text.h"
 
 namespace metastore::api {
 namespace {

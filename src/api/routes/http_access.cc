@@ -7,6 +7,7 @@
 
 #include "api/grpc/grpc.h"
 #include "api/keys/key_request.h"
+#include "core/base/text.h"
 #include "core/base/urls.h"
 
 namespace metastore::api {

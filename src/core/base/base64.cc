@@ -1,5 +1,7 @@
 #include "core/base/base64.h"
 
+#include <absl/strings/escaping.h>
+
 #include <array>
 #include <cstdint>
 
@@ -19,33 +21,13 @@ constexpr auto digit_values = [] {
   return values;
 }();
 
-std::string digits_of(BytesView bytes, std::string_view digits) {
-  // Whole groups without a check for each digit: large JSON responses spend most of their time here.
-  std::string text((bytes.size() + 2) / 3 * 4, '\0');
-  char* out = text.data();
-  const char* const digit = digits.data();
-  const auto* in = reinterpret_cast<const unsigned char*>(bytes.data());
-  for (std::size_t at = 0, size = bytes.size(); at < size; at += 3) {
-    const int bits = in[at] << 16 | (at + 1 < size ? in[at + 1] << 8 : 0) | (at + 2 < size ? in[at + 2] : 0);
-    *out++ = digit[bits >> 18];
-    *out++ = digit[bits >> 12 & 63];
-    *out++ = digit[bits >> 6 & 63];
-    *out++ = digit[bits & 63];
-  }
-  text.resize((bytes.size() * 4 + 2) / 3);
-  return text;
-}
-
 }  // namespace
 
-std::string encode_base64(BytesView bytes) {
-  std::string text = digits_of(bytes, standard_digits);
-  while (text.size() % 4 != 0) text += '=';
-  return text;
-}
+std::string encode_base64(BytesView bytes) { return absl::Base64Escape({bytes.data(), bytes.size()}); }
 
-std::string encode_base64_url(BytesView bytes) { return digits_of(bytes, url_digits); }
+std::string encode_base64_url(BytesView bytes) { return absl::WebSafeBase64Escape({bytes.data(), bytes.size()}); }
 
+// Abseil's decoder would skip white space, and take a dot for padding.
 std::optional<std::string> decode_base64(std::string_view text) {
   if (text.size() % 4 == 0 && text.ends_with('=')) text.remove_suffix(text.ends_with("==") ? 2 : 1);
   if (text.size() % 4 == 1) return std::nullopt;

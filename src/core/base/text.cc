@@ -1,5 +1,9 @@
 #include "core/base/text.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/escaping.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
 #include <absl/time/civil_time.h>
 
 #include <algorithm>
@@ -31,23 +35,34 @@ void append_json_escape(std::string& out, std::uint32_t code) {
 
 }  // namespace
 
+// Debian 12's Abseil has a string_view of its own, which these functions hide.
+std::string lower_case(std::string_view text) { return absl::AsciiStrToLower({text.data(), text.size()}); }
+
+std::string upper_case(std::string_view text) { return absl::AsciiStrToUpper({text.data(), text.size()}); }
+
+std::string_view trimmed(std::string_view text) {
+  const absl::string_view inner = absl::StripAsciiWhitespace({text.data(), text.size()});
+  return {inner.data(), inner.size()};
+}
+
+std::vector<std::string_view> split(std::string_view text, char separator) {
+  std::vector<std::string_view> parts;
+  for (const auto part : absl::StrSplit(absl::string_view(text.data(), text.size()), separator, absl::SkipEmpty()))
+    parts.emplace_back(part.data(), part.size());
+  return parts;
+}
+
+std::string joined(const std::vector<std::string>& texts) { return absl::StrJoin(texts, ","); }
+
 std::string decimal(std::uint64_t number, std::size_t digits_min) { return digits_in_base(number, 10, digits_min); }
 
 std::string hexadecimal(std::uint64_t number, std::size_t digits_min) { return digits_in_base(number, 16, digits_min); }
 
-std::string hexadecimal_bytes(BytesView bytes) {
-  std::string text;
-  for (const char byte : bytes) text += hexadecimal(static_cast<unsigned char>(byte), 2);
-  return text;
-}
+std::string hexadecimal_bytes(BytesView bytes) { return absl::BytesToHexString({bytes.data(), bytes.size()}); }
 
 std::string backslash_escape(char byte) { return "\\x" + hexadecimal_bytes({&byte, 1}); }
 
-std::string percent_escape(char byte) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  const auto number = static_cast<unsigned char>(byte);
-  return {'%', digits[number >> 4], digits[number & 15]};
-}
+std::string percent_escape(char byte) { return "%" + upper_case(hexadecimal_bytes({&byte, 1})); }
 
 void append_time(std::string& out, WallTime time) {
   const std::int64_t microseconds = time.unix_nanoseconds / 1'000;

@@ -8,11 +8,22 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/time.h"
 
 namespace metastore {
+
+/// These two change only ASCII letters.
+std::string lower_case(std::string_view text);
+std::string upper_case(std::string_view text);
+/// Without ASCII white space at both ends.
+std::string_view trimmed(std::string_view text);
+/// Empty parts are left out.
+std::vector<std::string_view> split(std::string_view text, char separator);
+/// With commas between them.
+std::string joined(const std::vector<std::string>& texts);
 
 /// With leading zeros up to `digits_min`.
 std::string decimal(std::uint64_t number, std::size_t digits_min);

@@ -46,12 +46,6 @@ std::string url_encoded(std::string_view bytes) {
   return text;
 }
 
-std::string_view trimmed(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(spaces);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(spaces) - first + 1);
-}
-
 std::string to_string(const Url& url) { return url.scheme + "://" + address_text(url.host, url.port); }
 
 std::string address_text(std::string_view host, int port) {
@@ -116,9 +110,7 @@ Result<Url, std::string> parse_url(std::string_view text) {
 
 std::vector<std::string_view> parts_of(std::string_view list) {
   std::vector<std::string_view> parts;
-  while (!list.empty()) {
-    const std::string_view part = list.substr(0, list.find(','));
-    list.remove_prefix(std::min(part.size() + 1, list.size()));
+  for (const std::string_view part : split(list, ',')) {
     if (const std::string_view text = trimmed(part); !text.empty()) parts.push_back(text);
   }
   if (parts.empty()) parts.emplace_back();

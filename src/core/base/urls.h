@@ -34,8 +34,6 @@ std::string certified_host(std::string_view host, int port);
 /// Any bytes as text that is safe in a URL, in JSON and on a terminal: all but letters, digits and -._~/:@ become %XX.
 std::string url_encoded(std::string_view bytes);
 
-/// Without surrounding spaces and line ends.
-std::string_view trimmed(std::string_view text);
 /// The trimmed parts of a comma-separated list. Extra commas are ignored. An empty list gives one empty part.
 std::vector<std::string_view> parts_of(std::string_view list);
 

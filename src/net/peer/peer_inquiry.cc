@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/base/urls.h"
 #include "core/replica/stored/conf_change.h"
 #include "net/peer/peer_address.h"
@@ -20,8 +21,7 @@ constexpr Duration question_time = Duration::seconds(1);
 std::optional<Roster> decode_members_page(BytesView response) {
   const std::size_t head_end = response.find("\r\n\r\n");
   if (head_end == BytesView::npos) return std::nullopt;
-  std::string head(response.substr(0, head_end + 2));
-  for (char& c : head) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  const std::string head = lower_case(response.substr(0, head_end + 2));
   constexpr std::string_view cluster_header = "\r\nx-etcd-cluster-id: ";
   const std::size_t header = head.find(cluster_header);
   if (header == std::string::npos || head.find(" 200 ") != head.find(' ')) return std::nullopt;

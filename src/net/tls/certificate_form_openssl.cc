@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "core/base/text.h"
 #include "net/tls/certificate_names_openssl.h"
 
 namespace metastore::net {
@@ -82,8 +83,8 @@ bool can_be_constrained(const GENERAL_NAME& name) {
 /// mail addresses and URIs.
 bool is_excluded(const GENERAL_NAME& name, const GENERAL_NAME& excluded) {
   if (name.type != excluded.type || !is_among(name.type, {GEN_DNS, GEN_EMAIL, GEN_URI})) return false;
-  const std::string text = in_lower_case(value_of(name));
-  const std::string domain = in_lower_case(value_of(excluded));
+  const std::string text = lower_case(value_of(name));
+  const std::string domain = lower_case(value_of(excluded));
   if (name.type != GEN_DNS) return text.find("." + domain) != std::string::npos;
   const auto parent_of = [](const std::string& host) { return host.substr(std::min(host.find('.'), host.size())); };
   return text.starts_with('*') && parent_of(text) == parent_of(domain);

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/base/text.h"
+
 namespace metastore::net {
 namespace {
 
@@ -73,7 +75,7 @@ std::vector<std::string> names_at(const std::string& address) {
   if (found == nullptr) return {};
   std::vector<std::string> names = {entry.h_name};
   for (char** alias = entry.h_aliases; *alias != nullptr; ++alias) names.emplace_back(*alias);
-  for (std::string& name : names) name = in_lower_case(name.substr(0, name.find_last_not_of('.') + 1));
+  for (std::string& name : names) name = lower_case(name.substr(0, name.find_last_not_of('.') + 1));
   return names;
 }
 
@@ -112,12 +114,6 @@ std::string_view view_of(const ASN1_STRING& text) {
           static_cast<std::size_t>(ASN1_STRING_length(&text))};
 }
 
-std::string in_lower_case(std::string_view name) {
-  std::string lower(name);
-  for (char& letter : lower) letter = letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter - 'A' + 'a') : letter;
-  return lower;
-}
-
 std::string common_name(const X509& certificate) {
   const X509_NAME* subject = X509_get_subject_name(&certificate);
   int last = -1;
@@ -138,7 +134,7 @@ std::string serial_text(const ASN1_INTEGER& serial) {
   const Owned<BIGNUM, BN_free> number(ASN1_INTEGER_to_BN(&serial, nullptr));
   BN_set_negative(number.get(), 0);
   char* digits = BN_bn2hex(number.get());
-  std::string text = in_lower_case(digits);
+  std::string text = lower_case(digits);
   OPENSSL_free(digits);
   return text;
 }
@@ -159,7 +155,7 @@ bool is_named(const X509& certificate, const std::string& host) {
                                [&](const std::string& named) { return unmapped(named) == address; });
   }
   return std::ranges::any_of(names_of_type(certificate, GEN_DNS), [&](const std::string& pattern) {
-    return matches(in_lower_case(pattern), in_lower_case(host));
+    return matches(lower_case(pattern), lower_case(host));
   });
 }
 

@@ -18,7 +18,6 @@ using AlternativeNames = Owned<GENERAL_NAMES, GENERAL_NAMES_free>;
 /// Null if the certificate has none, or if they cannot be read.
 AlternativeNames alternative_names(const X509& certificate);
 std::string_view view_of(const ASN1_STRING& text);
-std::string in_lower_case(std::string_view name);
 
 /// The last one, if the subject has several.
 std::string common_name(const X509& certificate);

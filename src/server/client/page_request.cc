@@ -5,6 +5,7 @@
 
 #include "api/http/http_message.h"
 #include "api/http/query.h"
+#include "core/base/text.h"
 
 namespace metastore::server {
 namespace {
@@ -64,7 +65,7 @@ void PageRequest::on_bytes(BytesView bytes) {
   received_ += bytes;
   const std::size_t head_end = BytesView(received_).substr(0, response_head_bytes_max).find("\r\n\r\n");
   if (head_end == std::string::npos && received_.size() < response_head_bytes_max) return;
-  PageAnswer answer{.body = {}, .head = api::lower_case(BytesView(received_).substr(0, head_end))};
+  PageAnswer answer{.body = {}, .head = lower_case(BytesView(received_).substr(0, head_end))};
   constexpr std::string_view version = "http/1.1 ";
   const auto status = api::decimal(answer.head.starts_with(version) ? answer.head.substr(version.size(), 3) : "");
   const auto size = api::decimal(answer.header("content-length"));

@@ -4,6 +4,7 @@
 #include <map>
 #include <string_view>
 
+#include "core/base/text.h"
 #include "core/base/urls.h"
 #include "core/base/utf8.h"
 

@@ -6,6 +6,7 @@
 
 #include "core/base/integer.h"
 #include "core/base/memory.h"
+#include "core/base/text.h"
 #include "core/base/utf8.h"
 #include "core/replica/boundary/config.h"
 #include "recorder/ring.h"

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cli/suggestion.h"
+#include "core/base/text.h"
 #include "core/base/urls.h"
 #include "server/flags/config_file.h"
 
@@ -44,11 +45,8 @@ constexpr GuardedFlag guarded_flags[] = {
 
 /// The letters in lower case, and the digits.
 std::string letters_of(std::string_view name) {
-  std::string letters;
-  for (const char c : name) {
-    if (c >= 'A' && c <= 'Z') letters += static_cast<char>(c - 'A' + 'a');
-    if ((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9')) letters += c;
-  }
+  std::string letters = lower_case(name);
+  std::erase_if(letters, [](char c) { return (c < 'a' || c > 'z') && (c < '0' || c > '9'); });
   return letters;
 }
 

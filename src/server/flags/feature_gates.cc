@@ -4,6 +4,7 @@
 #include <map>
 
 #include "cli/values.h"
+#include "core/base/text.h"
 #include "core/base/urls.h"
 
 namespace metastore::server {

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/base/urls.h"
 #include "core/base/utf8.h"
 

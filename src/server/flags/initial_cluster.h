@@ -12,13 +12,6 @@
 
 namespace metastore::server {
 
-/// Joins `texts` with commas.
-inline std::string joined(const std::vector<std::string>& texts) {
-  std::string all;
-  for (const std::string& text : texts) all += (all.empty() ? "" : ",") + text;
-  return all;
-}
-
 /// Replaces --id, --cluster, --port, --grpc-addr and --join by the flags that they stand for. Returns `flags` unchanged
 /// if none of them is set. Errors: a sentence that says what to change, as below.
 Result<Flags, std::string> without_short_form(Flags flags);

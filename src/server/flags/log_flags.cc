@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "core/base/integer.h"
+#include "core/base/text.h"
 #include "core/base/urls.h"
 #include "server/flags/yaml_settings.h"
 
@@ -15,8 +16,7 @@ Result<LogLevel, std::string> parse_level(const std::string& level) {
   const std::map<std::string_view, LogLevel> levels = {
       {"debug", LogLevel::debug},  {"info", LogLevel::info},   {"warn", LogLevel::warn},  {"error", LogLevel::error},
       {"dpanic", LogLevel::error}, {"panic", LogLevel::error}, {"fatal", LogLevel::error}};
-  std::string word = level.empty() ? "info" : level;
-  for (char& c : word) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  const std::string word = level.empty() ? "info" : lower_case(level);
   const auto found = levels.find(word == "warning" ? "warn" : word);
   if (found == levels.end()) return "--log-level must be debug, info, warn or error (set to '" + level + "')";
   return found->second;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 #include "core/base/urls.h"
 
 namespace metastore::server {
@@ -125,8 +126,7 @@ struct YamlWalk {
         if (!name) return name.error();
         if ((name.value() == "<<") != merges) continue;
         std::string key = outer;
-        if (!merges) key += (outer.empty() ? "" : ".") + std::string(trimmed(name.value()));
-        for (char& c : key) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+        if (!merges) key += (outer.empty() ? "" : ".") + lower_case(trimmed(name.value()));
         if (auto added = add(node_at(pair.value), {key, {}, node_at(pair.key).start_mark.line + 1}); !added)
           return added;
       }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/sha1.h"
+#include "core/base/text.h"
 #include "core/replica/stored/member_id.h"
 #include "server/flags/initial_cluster.h"
 

@@ -153,8 +153,7 @@ class ArchiveReading {
     auto catalog = archive::read_catalog(sources_, &progress_);
     if (!catalog) return catalog.error();
     catalog_ = std::move(catalog).value();
-    if (catalog_.histories.empty())
-      return StorageError{"no file of an archive is in " + server::joined(command_.directories)};
+    if (catalog_.histories.empty()) return StorageError{"no file of an archive is in " + joined(command_.directories)};
     if (command_.history > catalog_.histories.size())
       return StorageError{"--history can be at most " + std::to_string(catalog_.histories.size())};
     for (std::size_t i = 0; i < catalog_.histories.size(); ++i) {

@@ -139,7 +139,7 @@ Printed write_member(const backup::Database& database, const cli::Arguments& fla
   if (const auto guarded = backup::place_guard(*files.value()); !guarded) return guarded.error();
   Printout summary = summary_of(database);
   summary.text += "Wrote " + configuration.data_dir + " for member " + configuration.member.config.name + " at " +
-                  server::joined(configuration.advertise_peer_urls) + ", of the new cluster " +
+                  joined(configuration.advertise_peer_urls) + ", of the new cluster " +
                   hexadecimal(cluster.cluster.value()) + ".\n";
   if (struct stat written{}; ::stat(files.value()->full_path(storage::identity_path).c_str(), &written) == 0) {
     summary.json.number("owner_uid", written.st_uid);
