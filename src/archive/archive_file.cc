@@ -8,6 +8,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
+#include "core/base/endian.h"
 #include "core/base/integer.h"
 #include "core/base/text.h"
 
@@ -29,16 +30,6 @@ constexpr int zstd_level = 1;
 port::StorageError unreadable(port::StorageError error) {
   error.kind = port::StorageError::Kind::damage;
   return error;
-}
-
-void append_u32(std::string& out, std::uint64_t value) {
-  for (int shift = 0; shift < 32; shift += 8) out += static_cast<char>(value >> shift);
-}
-
-std::uint32_t u32_at(BytesView bytes, std::size_t offset) {
-  std::uint32_t value = 0;
-  for (std::size_t i = 4; i-- > 0;) value = value << 8 | static_cast<unsigned char>(bytes[offset + i]);
-  return value;
 }
 
 /// A head has 0 for entries and 1 for a base, so these two swap their numbers.
@@ -126,10 +117,10 @@ StorageStatus FileWriter::write(BytesView block) {
     if (ZSTD_isError(size) == 0) stored = BytesView(packed.get(), size);
   }
   std::string frame;
-  append_u32(frame, stored.size());
-  append_u32(frame, block.size());
+  frame += little_endian(stored.size(), 4);
+  frame += little_endian(block.size(), 4);
   checksum_ = crc32c_extend(crc32c_extend(checksum_, frame), stored);
-  append_u32(frame, checksum_);
+  frame += little_endian(checksum_, 4);
   if (bytes_ == 0) frame.insert(0, first_line);
   const std::array<BytesView, 2> parts = {frame, stored};
   return file_->write_at(std::exchange(bytes_, bytes_ + frame.size() + stored.size()), parts);
@@ -184,10 +175,11 @@ StorageResult<BytesView> FileReader::next() {
   const std::string block_at = "the block at offset " + std::to_string(offset_);
   std::string frame;
   if (const StorageStatus status = read(frame_bytes, frame); !status) return status.error();
-  if (const StorageStatus status = read(u32_at(frame, 0), stored_); !status) return status.error();
+  if (const StorageStatus status = read(load_little(BytesView(frame).substr(0, 4)), stored_); !status)
+    return status.error();
   checksum_ = crc32c_extend(crc32c_extend(checksum_, BytesView(frame).substr(0, 8)), stored_);
-  if (checksum_ != u32_at(frame, 8)) return damaged(block_at + " has a wrong checksum");
-  const std::size_t size = u32_at(frame, 4);
+  if (checksum_ != load_little(BytesView(frame).substr(8, 4))) return damaged(block_at + " has a wrong checksum");
+  const std::size_t size = load_little(BytesView(frame).substr(4, 4));
   if (size == 0 && offset_ != bytes_) return damaged("bytes follow its end");
   if (size == stored_.size()) return BytesView(stored_);
   if (ZSTD_getFrameContentSize(stored_.data(), stored_.size()) == size) {

@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "core/base/assert.h"
+#include "core/base/endian.h"
 
 namespace metastore::backup::bolt {
 namespace {
@@ -25,15 +26,11 @@ std::uint64_t checksum_of(BytesView page) {
 
 }  // namespace
 
-void append_number(std::string& out, std::uint64_t number, std::size_t size) {
-  for (std::size_t i = 0; i < size; ++i) out.push_back(static_cast<char>(number >> (8 * i)));
-}
+void append_number(std::string& out, std::uint64_t number, std::size_t size) { out += little_endian(number, size); }
 
 std::uint64_t number_at(BytesView bytes, std::size_t offset, std::size_t size) {
   ASSERT(offset + size <= bytes.size());
-  std::uint64_t number = 0;
-  for (std::size_t i = size; i > 0; --i) number = number << 8 | static_cast<unsigned char>(bytes[offset + i - 1]);
-  return number;
+  return load_little(bytes.substr(offset, size));
 }
 
 void append_header(std::string& out, const Header& header) {

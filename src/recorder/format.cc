@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/crc32c.h"
+#include "core/base/endian.h"
 #include "core/base/field_codec.h"
 #include "core/base/text.h"
 
@@ -22,19 +23,9 @@ constexpr std::uint64_t synced_bytes = 2 << 20;
 /// The kind, both sizes, and a checksum of these and the block.
 std::string frame_of(const Block& block) {
   std::string frame(1, static_cast<char>(block.kind));
-  const auto add = [&frame](std::uint64_t word) {
-    for (int shift = 0; shift < 32; shift += 8) frame += static_cast<char>(word >> shift);
-  };
-  add(block.fields.size());
-  add(block.payloads.size());
-  add(crc32c_extend(crc32c_extend(crc32c_extend(0, frame), block.fields), block.payloads));
+  frame += little_endian(block.fields.size(), 4) + little_endian(block.payloads.size(), 4);
+  frame += little_endian(crc32c_extend(crc32c_extend(crc32c_extend(0, frame), block.fields), block.payloads), 4);
   return frame;
-}
-
-std::uint64_t word_at(BytesView frame, std::size_t offset) {
-  std::uint64_t word = 0;
-  for (std::size_t i = 4; i-- > 0;) word = word << 8 | static_cast<unsigned char>(frame[offset + i]);
-  return word;
 }
 
 }  // namespace
@@ -146,8 +137,10 @@ port::StorageResult<std::optional<Block>> FileReader::next() {
   if (const auto status = read(frame, frame_bytes); !status) return status.error();
   if (frame == std::string(frame_bytes, '\0')) return damage("a write is torn: zeros stand in place of a block");
   Block block{static_cast<BlockKind>(frame[0])};
-  if (const auto status = read(block.fields, word_at(frame, 1)); !status) return status.error();
-  if (const auto status = read(block.payloads, word_at(frame, 5)); !status) return status.error();
+  if (const auto status = read(block.fields, load_little(BytesView(frame).substr(1, 4))); !status)
+    return status.error();
+  if (const auto status = read(block.payloads, load_little(BytesView(frame).substr(5, 4))); !status)
+    return status.error();
   if (frame != frame_of(block)) return damage("the checksum of a block does not match");
   return std::optional(std::move(block));
 }

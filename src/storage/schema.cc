@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
+#include "core/base/endian.h"
 #include "core/base/text.h"
 #include "core/host/port/remedy.h"
 
@@ -19,15 +20,7 @@ constexpr std::size_t part_bytes_max = item_bytes_max - part_header_bytes;
 constexpr std::uint32_t outline_bit = 1U << 31;
 constexpr std::string_view format_begin = "metastore-engine ";
 
-void write_u32(std::uint32_t value, char* out) {
-  for (int i = 0; i < 4; ++i) out[i] = static_cast<char>(value >> (8 * i));
-}
-
-std::uint32_t read_u32(BytesView in) {
-  std::uint32_t value = 0;
-  for (std::size_t i = 0; i < 4; ++i) value |= std::uint32_t{static_cast<unsigned char>(in[i])} << (8 * i);
-  return value;
-}
+std::uint32_t read_u32(BytesView in) { return static_cast<std::uint32_t>(load_little(in.substr(0, 4))); }
 
 /// The checksum of a head: it covers the table, the key, and the item after the checksum.
 std::uint32_t head_crc(Table table, BytesView key, BytesView rest) {
@@ -91,11 +84,11 @@ std::size_t head_size(std::size_t value_size) { return head_header_bytes + std::
 
 std::uint32_t write_head(Table table, BytesView key, BytesView value, char* out, bool is_outline) {
   ASSERT(value.size() < outline_bit);
-  write_u32(static_cast<std::uint32_t>(value.size()) | (is_outline ? outline_bit : 0), out + 4);
+  store_little(out + 4, static_cast<std::uint32_t>(value.size()) | (is_outline ? outline_bit : 0), 4);
   const std::size_t size = head_size(value.size());
   value.copy(out + head_header_bytes, size - head_header_bytes);
   const std::uint32_t crc = head_crc(table, key, BytesView(out + 4, size - 4));
-  write_u32(crc, out);
+  store_little(out, crc, 4);
   return crc;
 }
 
@@ -120,7 +113,7 @@ std::string part_key(Table table, BytesView key, std::size_t number) {
   result.reserve(key.size() + 5);
   result.push_back(static_cast<char>(table));
   result.append(key);
-  for (int shift = 24; shift >= 0; shift -= 8) result.push_back(static_cast<char>(number >> shift));
+  result += big_endian(number, 4);
   return result;
 }
 
@@ -130,7 +123,7 @@ BytesView part_of(BytesView value, std::size_t number) {
 
 std::uint32_t write_part(BytesView part_key, BytesView part, char* out) {
   const std::uint32_t crc = part_crc(part_key, part);
-  write_u32(crc, out);
+  store_little(out, crc, 4);
   part.copy(out + part_header_bytes, part.size());
   return crc;
 }

@@ -4,6 +4,7 @@
 
 #include "core/base/crc32c.h"
 #include "core/base/encoder.h"
+#include "core/base/endian.h"
 #include "core/proto/field_numbers.h"
 
 namespace metastore::storage {
@@ -185,16 +186,13 @@ LengthWord encode_length_word(std::size_t record_size) {
   std::uint64_t length_word = record_size;
   if (padding != 0) length_word |= std::uint64_t{0x80 | padding} << 56;
   LengthWord bytes;
-  for (std::size_t i = 0; i < bytes.size(); ++i) bytes[i] = static_cast<char>(length_word >> (8 * i) & 0xff);
+  store_little(bytes.data(), length_word, bytes.size());
   return bytes;
 }
 
 std::optional<std::size_t> decode_length_word(BytesView bytes) {
   if (bytes.size() < length_word_size) return std::nullopt;
-  std::uint64_t length_word = 0;
-  for (std::size_t i = 0; i < length_word_size; ++i) {
-    length_word |= std::uint64_t{static_cast<unsigned char>(bytes[i])} << (8 * i);
-  }
+  const std::uint64_t length_word = load_little(bytes.substr(0, length_word_size));
   const std::uint64_t record_size = length_word & 0x00ff'ffff'ffff'ffff;
   const std::size_t padding = padding_of(record_size);
   // An impossible length is damage, not the beginning of a record whose rest was lost.

@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "api/grpc/gzip.h"
+#include "core/base/endian.h"
 #include "core/base/integer.h"
 #include "core/base/text.h"
 
@@ -47,10 +48,7 @@ std::optional<GrpcStatus> MessageReader::check_prefix() {
     return GrpcStatus{StatusCode::internal, "grpc: received unexpected payload format " +
                                                 std::to_string(static_cast<unsigned char>(prefix_[0]))};
   }
-  message_bytes_ = 0;
-  for (std::size_t i = 1; i < message_prefix_bytes; ++i) {
-    message_bytes_ = message_bytes_ << 8 | static_cast<unsigned char>(prefix_[i]);
-  }
+  message_bytes_ = load_big({prefix_.data() + 1, message_prefix_bytes - 1});
   if (message_bytes_ <= message_bytes_max_) return std::nullopt;
   return message_too_large(message_bytes_, message_bytes_max_);
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/base64.h"
+#include "core/base/endian.h"
 #include "core/base/sha1.h"
 #include "core/base/text.h"
 
@@ -43,15 +44,15 @@ std::optional<FrameHead> read_frame_head(BytesView in) {
                                             : 2U,
                  .payload_bytes = length <= short_payload_bytes_max ? length : 0};
   if (in.size() < head.mask_at) return std::nullopt;
-  for (std::size_t at = 2; at < head.mask_at; ++at) head.payload_bytes = head.payload_bytes << 8 | byte(at);
+  if (head.mask_at > 2) head.payload_bytes = load_big(in.substr(2, head.mask_at - 2));
   return head;
 }
 
 void append_frame_head(Opcode opcode, std::uint64_t size, std::string& out) {
-  int length_bytes = size > 0xffff ? 8 : size > short_payload_bytes_max ? 2 : 0;
+  const std::size_t length_bytes = size > 0xffff ? 8 : size > short_payload_bytes_max ? 2 : 0;
   out += static_cast<char>(0x80 | static_cast<unsigned>(opcode));
   out += static_cast<char>(length_bytes == 8 ? 127 : length_bytes == 2 ? 126 : size);
-  while (length_bytes-- > 0) out += static_cast<char>(size >> (8 * length_bytes));
+  out += big_endian(size, length_bytes);
 }
 
 void append_frame(Opcode opcode, std::string_view payload, std::string& out) {
@@ -112,8 +113,7 @@ void WebSocket::begin_frame(std::uint64_t text_bytes, std::string& out) {
 
 void WebSocket::close(CloseCode code, std::string& out) {
   if (std::exchange(is_closed_, true)) return;
-  const auto number = static_cast<unsigned>(code);
-  append_frame(Opcode::close, std::string{static_cast<char>(number >> 8), static_cast<char>(number)}, out);
+  append_frame(Opcode::close, big_endian(static_cast<std::uint64_t>(code), 2), out);
 }
 
 }  // namespace metastore::api

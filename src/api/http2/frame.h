@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "core/base/bytes.h"
+#include "core/base/endian.h"
 
 namespace metastore::api::http2 {
 
@@ -85,30 +86,19 @@ struct Frame {
 };
 
 /// Requires: at most four bytes.
-inline std::uint32_t read_number(BytesView bytes) {
-  std::uint32_t number = 0;
-  for (const char byte : bytes) number = number << 8 | static_cast<unsigned char>(byte);
-  return number;
-}
+inline std::uint32_t read_number(BytesView bytes) { return static_cast<std::uint32_t>(load_big(bytes)); }
 
 /// A stream's number, or the increment of a window. The highest bit has no meaning.
 inline std::int32_t read_31_bits(BytesView bytes) {
   return static_cast<std::int32_t>(read_number(bytes.substr(0, 4)) & INT32_MAX);
 }
 
-inline std::string number_bytes(std::uint64_t number, std::size_t size = 4) {
-  std::string bytes(size, '\0');
-  for (; size > 0; number >>= 8) bytes[--size] = static_cast<char>(number);
-  return bytes;
-}
+inline std::string number_bytes(std::uint64_t number, std::size_t size = 4) { return big_endian(number, size); }
 
 inline void append_head(std::string& out, const Frame& frame) {
-  const auto byte = [](auto number, int shift = 0) {
-    return static_cast<char>(static_cast<std::uint32_t>(number) >> shift);
-  };
-  const std::array<char, frame_head_bytes> head = {
-      byte(frame.size, 16),   byte(frame.size, 8),    byte(frame.size),      byte(frame.type),  byte(frame.flags),
-      byte(frame.stream, 24), byte(frame.stream, 16), byte(frame.stream, 8), byte(frame.stream)};
+  std::array<char, frame_head_bytes> head = {0, 0, 0, static_cast<char>(frame.type), static_cast<char>(frame.flags)};
+  store_big(head.data(), frame.size, 3);
+  store_big(head.data() + 5, static_cast<std::uint32_t>(frame.stream), 4);
   out.append(head.data(), head.size());
 }
 

@@ -1,12 +1,13 @@
 #include "api/http2/outgoing_body.h"
 
+#include "core/base/endian.h"
+
 namespace metastore::api {
 
 void OutgoingBody::begin_message(std::uint64_t bytes) {
   ASSERT(is_complete());
   ASSERT(bytes <= 0xffffffff);
-  next_prefix_ = {'\0', static_cast<char>(bytes >> 24), static_cast<char>(bytes >> 16), static_cast<char>(bytes >> 8),
-                  static_cast<char>(bytes)};
+  store_big(next_prefix_.data(), bytes, next_prefix_.size());
   has_next_prefix_ = true;
   expected_bytes_ = bytes;
   if (bytes == 0) add(Bytes());

@@ -3,23 +3,9 @@
 #include <nghttp2/nghttp2.h>
 
 #include "api/http2/http2_header.h"
+#include "core/base/endian.h"
 
 namespace metastore::api::testing {
-namespace {
-
-std::string big_endian(std::uint64_t value, int bytes) {
-  std::string out;
-  for (int shift = 8 * (bytes - 1); shift >= 0; shift -= 8) out.push_back(static_cast<char>(value >> shift));
-  return out;
-}
-
-std::uint64_t read_big_endian(std::string_view bytes) {
-  std::uint64_t value = 0;
-  for (const char c : bytes) value = value << 8 | static_cast<unsigned char>(c);
-  return value;
-}
-
-}  // namespace
 
 Headers grpc_headers(std::string_view path) {
   return {{":method", "POST"},
@@ -107,9 +93,9 @@ std::vector<std::string> FrameReader::read(std::string_view bytes) {
   rest_.append(bytes);
   std::vector<std::string> lines;
   while (rest_.size() >= http2_frame_head_bytes) {
-    const std::size_t size = read_big_endian(std::string_view(rest_).substr(0, 3));
+    const std::size_t size = load_big(std::string_view(rest_).substr(0, 3));
     if (rest_.size() < http2_frame_head_bytes + size) break;
-    const auto stream = static_cast<std::int32_t>(read_big_endian(std::string_view(rest_).substr(5, 4)));
+    const auto stream = static_cast<std::int32_t>(load_big(std::string_view(rest_).substr(5, 4)));
     lines.push_back(describe(rest_[3], static_cast<unsigned char>(rest_[4]), stream,
                              std::string_view(rest_).substr(http2_frame_head_bytes, size)));
     rest_.erase(0, http2_frame_head_bytes + size);
@@ -146,23 +132,23 @@ std::string FrameReader::describe(int type, int flags, std::int32_t stream, std:
       return line;
     }
     case NGHTTP2_RST_STREAM:
-      return "RST_STREAM" + on_stream + " code=" + std::to_string(read_big_endian(payload));
+      return "RST_STREAM" + on_stream + " code=" + std::to_string(load_big(payload));
     case NGHTTP2_SETTINGS: {
       std::string line = "SETTINGS" + ack;
       for (; payload.size() >= 6; payload.remove_prefix(6)) {
-        line += " " + std::to_string(read_big_endian(payload.substr(0, 2))) + "=" +
-                std::to_string(read_big_endian(payload.substr(2, 4)));
+        line +=
+            " " + std::to_string(load_big(payload.substr(0, 2))) + "=" + std::to_string(load_big(payload.substr(2, 4)));
       }
       return line;
     }
     case NGHTTP2_PING:
       return "PING" + ack;
     case NGHTTP2_GOAWAY:
-      return "GOAWAY last=" + std::to_string(read_big_endian(payload.substr(0, 4))) +
-             " code=" + std::to_string(read_big_endian(payload.substr(4, 4))) +
+      return "GOAWAY last=" + std::to_string(load_big(payload.substr(0, 4))) +
+             " code=" + std::to_string(load_big(payload.substr(4, 4))) +
              (payload.size() > 8 ? " " + std::string(payload.substr(8)) : "");
     case NGHTTP2_WINDOW_UPDATE:
-      return "WINDOW_UPDATE" + on_stream + " +" + std::to_string(read_big_endian(payload));
+      return "WINDOW_UPDATE" + on_stream + " +" + std::to_string(load_big(payload));
     default:
       return "frame of type " + std::to_string(type);
   }

@@ -5,12 +5,25 @@
 
 #include "core/base/bytes.h"
 #include "core/base/encoder.h"
+#include "core/base/endian.h"
 #include "core/base/error.h"
 #include "core/base/prng.h"
 #include "core/base/tagged.h"
 
 namespace metastore {
 namespace {
+
+TEST_CASE("numbers of one to eight bytes are stored and loaded in both byte orders") {
+  const std::string rising = "\x01\x02\x03\x04\x05\x06\x07\xf8";
+  const std::string falling(rising.rbegin(), rising.rend());
+  constexpr std::uint64_t number = 0x0102'0304'0506'07f8;
+  for (std::size_t size = 1; size <= 8; ++size) {
+    CHECK(big_endian(number, size) == rising.substr(8 - size));
+    CHECK(little_endian(number, size) == falling.substr(0, size));
+    CHECK(load_big(rising.substr(0, size)) == number >> (64 - 8 * size));
+    CHECK(load_little(falling.substr(8 - size)) == number >> (64 - 8 * size));
+  }
+}
 
 TEST_CASE("bytes are shared, sliced and compared by content") {
   const Bytes whole = Bytes::copy_of("revision");

@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "core/base/bytes.h"
+#include "core/base/endian.h"
 #include "core/mvcc/revision.h"
 
 namespace metastore::mvcc {
@@ -15,20 +16,14 @@ namespace metastore::mvcc {
 class EtcdKey {
  public:
   EtcdKey(RevisionPair revision, bool is_tombstone) : size_(is_tombstone ? 18 : 17) {
-    write(0, revision.main.value());
+    store_big(bytes_.data(), static_cast<std::uint64_t>(revision.main.value()), 8);
     bytes_[8] = '_';
-    write(9, revision.sub);
+    store_big(bytes_.data() + 9, static_cast<std::uint64_t>(revision.sub), 8);
     bytes_[17] = 't';
   }
   BytesView view() const { return {bytes_.data(), size_}; }
 
  private:
-  void write(std::size_t at, std::int64_t number) {
-    for (int shift = 56; shift >= 0; shift -= 8) {
-      bytes_[at++] = static_cast<char>(static_cast<std::uint64_t>(number) >> shift);
-    }
-  }
-
   std::array<char, 18> bytes_;
   std::size_t size_;
 };

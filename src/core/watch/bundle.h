@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "core/base/bytes.h"
+#include "core/base/endian.h"
 
 namespace metastore::watch {
 
@@ -24,8 +25,7 @@ struct BundleShare {
 
 /// Requires: `bundle` is not empty.
 inline BytesView take_response(BytesView& bundle) {
-  std::size_t size = 0;
-  for (const char byte : bundle.substr(0, length_prefix_bytes)) size = size << 8 | static_cast<unsigned char>(byte);
+  const std::size_t size = load_big(bundle.substr(0, length_prefix_bytes));
   const BytesView response = bundle.substr(length_prefix_bytes, size);
   bundle.remove_prefix(length_prefix_bytes + response.size());
   return response;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/endian.h"
 #include "core/kv/wire.h"
 
 namespace metastore::watch {
@@ -85,8 +86,8 @@ kv::Spliced Bundler::write() const {
   written.bytes = Bytes::build(size, [&](char* begin) {
     kv::WireWriter out(begin);
     for (const Planned& one : planned_) {
-      const auto byte = [&one](int shift) { return static_cast<char>(one.bytes >> shift); };
-      const char prefix[length_prefix_bytes] = {0, byte(24), byte(16), byte(8), byte(0)};
+      char prefix[length_prefix_bytes];
+      store_big(prefix, one.bytes, length_prefix_bytes);
       out.raw({prefix, length_prefix_bytes});
       out.raw(one.header);
       out.varint_field(proto::WatchResponse::watch_id, static_cast<std::uint64_t>(one.watch_id));

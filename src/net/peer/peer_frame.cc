@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
+#include "core/base/endian.h"
 #include "core/mvcc/hash.h"
 #include "core/raft/wire_codec.h"
 #include "core/replica/boundary/peer_messages.h"
@@ -15,16 +16,6 @@ namespace {
 /// A buffer keeps at most this much between frames.
 constexpr std::size_t small_buffer_bytes = 65'536;
 
-void write_number(char* out, std::uint64_t value, std::size_t bytes) {
-  for (std::size_t i = 0; i < bytes; ++i) out[i] = static_cast<char>(value >> (8 * i));
-}
-
-std::uint64_t read_number(const char* in, std::size_t bytes) {
-  std::uint64_t value = 0;
-  for (std::size_t i = 0; i < bytes; ++i) value |= std::uint64_t{static_cast<unsigned char>(in[i])} << (8 * i);
-  return value;
-}
-
 std::uint64_t checksum(std::uint64_t kind, const auto& payload, std::size_t size) {
   return mvcc::seeded_hash(payload, size | kind << 32);
 }
@@ -32,9 +23,9 @@ std::uint64_t checksum(std::uint64_t kind, const auto& payload, std::size_t size
 void write_frame_header(char* out, FrameKind kind, const auto& payload, std::size_t size) {
   ASSERT(size <= UINT32_MAX);
   const auto number = static_cast<std::uint64_t>(kind);
-  write_number(out, size, 4);
-  write_number(out + 4, number, 4);
-  write_number(out + 8, checksum(number, payload, size), 8);
+  store_little(out, size, 4);
+  store_little(out + 4, number, 4);
+  store_little(out + 8, checksum(number, payload, size), 8);
 }
 
 /// Writes the same bytes as encode() of an Envelope.
@@ -52,9 +43,9 @@ struct SharingWriter : raft::Writer {
 
 struct Header {
   explicit Header(BytesView bytes)
-      : payload_bytes(read_number(bytes.data(), 4)),
-        kind(read_number(bytes.data() + 4, 4)),
-        sum(read_number(bytes.data() + 8, 8)) {}
+      : payload_bytes(load_little({bytes.data(), 4})),
+        kind(load_little({bytes.data() + 4, 4})),
+        sum(load_little({bytes.data() + 8, 8})) {}
   std::uint64_t payload_bytes;
   std::uint64_t kind;
   std::uint64_t sum;

@@ -5,6 +5,7 @@
 
 #include "api/grpc/rpc.h"
 #include "core/base/assert.h"
+#include "core/base/endian.h"
 #include "core/base/text.h"
 
 namespace metastore::sim {
@@ -19,9 +20,8 @@ std::size_t number_in(BytesView digits, int base = 10) {
 std::string masked_frame(BytesView text) {
   ASSERT(text.size() <= 0xffff);
   constexpr BytesView mask = "mask";
-  const auto low = static_cast<char>(text.size());
-  std::string frame = text.size() < 126 ? std::string{'\x81', static_cast<char>(0x80 | low)}
-                                        : std::string{'\x81', '\xfe', static_cast<char>(text.size() >> 8), low};
+  std::string frame =
+      text.size() < 126 ? "\x81" + big_endian(0x80 | text.size(), 1) : "\x81\xfe" + big_endian(text.size(), 2);
   frame += mask;
   for (std::size_t i = 0; i < text.size(); ++i) frame += static_cast<char>(text[i] ^ mask[i % mask.size()]);
   return frame;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/endian.h"
 #include "core/base/sha1.h"
 
 namespace metastore {
@@ -22,9 +23,7 @@ MemberId member_id(std::vector<std::string> peer_urls, WallTime added) {
 ClusterId cluster_id(std::vector<MemberId> members) {
   std::sort(members.begin(), members.end());
   std::string text;
-  for (const MemberId member : members) {
-    for (int shift = 56; shift >= 0; shift -= 8) text += static_cast<char>(member.value() >> shift);
-  }
+  for (const MemberId member : members) text += big_endian(member.value(), 8);
   return ClusterId(sha1_prefix(text));
 }
 

@@ -1,5 +1,7 @@
 #include "core/replica/stored/state_rows.h"
 
+#include "core/base/endian.h"
+
 namespace metastore {
 namespace {
 
@@ -252,9 +254,7 @@ void put_account_changes(RowWriter& rows, auth::Accounts& accounts) {
 
 std::optional<std::uint64_t> decode_number(BytesView key) {
   if (key.size() != 8) return std::nullopt;
-  std::uint64_t number = 0;
-  for (const char c : key) number = number << 8 | static_cast<unsigned char>(c);
-  return number;
+  return load_big(key);
 }
 
 std::optional<mvcc::RevisionPair> decode_revision(BytesView key) {

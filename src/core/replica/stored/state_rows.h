@@ -10,7 +10,9 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
 
+#include "core/base/endian.h"
 #include "core/kv/applier.h"
 #include "core/mvcc/revision.h"
 #include "core/raft/types.h"
@@ -47,9 +49,7 @@ class NumberKey {
   BytesView view() const { return BytesView(bytes_.data(), size_); }
 
  private:
-  void add(std::uint64_t number) {
-    for (int shift = 56; shift >= 0; shift -= 8) bytes_[size_++] = static_cast<char>(number >> shift);
-  }
+  void add(std::uint64_t number) { store_big(bytes_.data() + std::exchange(size_, size_ + 8), number, 8); }
 
   std::array<char, 16> bytes_;
   std::size_t size_ = 0;

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "core/base/crc32c.h"
+#include "core/base/endian.h"
 #include "core/kv/message.h"
 #include "core/mvcc/store.h"
 #include "core/proto/field_numbers.h"
@@ -29,11 +30,8 @@ inline std::uint32_t plain_hash(const mvcc::Store& store, Revision revision) {
   std::uint32_t hash = crc32c_extend(0, "key");
   for (const auto& [pair, row] : rows) {
     const mvcc::Record record = row;
-    std::string key(17, '_');
-    for (int i = 0; i < 8; ++i) {
-      key[7 - i] = static_cast<char>(pair.main.value() >> (8 * i));
-      key[16 - i] = static_cast<char>(static_cast<std::uint64_t>(pair.sub) >> (8 * i));
-    }
+    std::string key = big_endian(static_cast<std::uint64_t>(pair.main.value()), 8) + "_" +
+                      big_endian(static_cast<std::uint64_t>(pair.sub), 8);
     if (record.tombstone())
       key.append("t").append(
           kv::build_message([&](auto& out) { out.text(proto::KeyValue::key, record.key()); }).view());
