@@ -67,6 +67,7 @@ protobuf_dep = dependency('protobuf').as_system()
 threads_dep = dependency('threads')
 # The second is needed by sanitized builds alone, whose B-trees check their iterators.
 absl_dep = [cpp.find_library('absl_throw_delegate'), cpp.find_library('absl_raw_logging_internal')]
+libcrypto_dep = dependency('libcrypto', version: '>=3').as_system()
 nghttp2_dep = dependency('libnghttp2').as_system()
 zlib_dep = dependency('zlib').as_system()
 xxhash_dep = declare_dependency(compile_args: '-DXXH_INLINE_ALL')

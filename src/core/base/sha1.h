@@ -1,5 +1,5 @@
 // SHA-1. etcd derives ids from it, and the WebSocket handshake needs it; nothing here uses it for security.
-// Source: FIPS 180-4, 6.1.
+// OpenSSL computes it. The result depends on the bytes alone, so pure code may use it.
 #ifndef METASTORE_CORE_BASE_SHA1_H_
 #define METASTORE_CORE_BASE_SHA1_H_
 
