@@ -24,6 +24,8 @@ add_project_arguments(cpp.get_supported_arguments(
   # clang's -Wshadow compares with the constants of all files that are compiled at once; g++'s does not.
   '-Wno-restrict', cpp.get_id() == 'gcc' ? '-Wshadow' : '-Wno-shadow', '-Wnon-virtual-dtor', '-Wimplicit-fallthrough',
   '-Wno-missing-field-initializers',
+  # clang reports a deprecated function inside std::stable_sort of libstdc++ 12. g++ still reports our own uses.
+  cpp.get_id() == 'gcc' ? [] : '-Wno-deprecated-declarations',
   '-fno-strict-aliasing',
   # Lines for backtraces; all that a debugger could show costs a quarter of the build's time.
   is_quick ? '-g1' : [],

@@ -7,7 +7,6 @@
 #include <tuple>
 #include <utility>
 
-#include "core/base/stable_sort.h"
 #include "storage/progress_meter.h"
 
 namespace metastore::archive {
@@ -66,7 +65,7 @@ History gather(std::vector<History>& rest) {
 
 void History::add(std::vector<Filed> series) {
   std::move(series.begin(), series.end(), std::back_inserter(files_));
-  sort_stably(files_, last_index);
+  std::ranges::stable_sort(files_, {}, last_index);
   earliest_.resize(files_.size());
   LogIndex earliest(UINT64_MAX);
   for (std::size_t i = files_.size(); i-- > 0;)
@@ -134,7 +133,7 @@ std::vector<Span> History::spans() const {
   for (const Filed& file : files_) {
     if (!file.is_damaged) sound.push_back(&file);
   }
-  sort_stably(sound, [](const Filed* file) {
+  std::ranges::stable_sort(sound, {}, [](const Filed* file) {
     return std::tuple(file->head.first.index, is_note(file->head.kind), file->head.kind == FileKind::base);
   });
   std::vector<Span> spans;
@@ -219,10 +218,10 @@ port::StorageResult<Catalog> read_catalog(std::span<const Source> sources, port:
       rest.emplace_back().add(std::move(series));
     }
   }
-  sort_stably(rest, end_time);
+  std::ranges::stable_sort(rest, {}, end_time);
   while (!rest.empty()) catalog.histories.push_back(gather(rest));
   std::ranges::reverse(catalog.histories);
-  sort_stably(catalog.histories, start_time);
+  std::ranges::stable_sort(catalog.histories, {}, start_time);
   return catalog;
 }
 

@@ -5,8 +5,6 @@
 #include <optional>
 #include <utility>
 
-#include "core/base/stable_sort.h"
-
 namespace metastore::archive {
 namespace {
 
@@ -58,7 +56,7 @@ class StampWalk {
     for (const Filed& file : std::ranges::equal_range(files_.files(), last_->index, {}, last_index)) {
       if (file.head.kind == FileKind::mark && !file.is_damaged) marks.push_back(file.head.last);
     }
-    sort_stably(marks, [](const Stamp& mark) { return mark.time; });
+    std::ranges::stable_sort(marks, {}, [](const Stamp& mark) { return mark.time; });
     for (const Stamp& mark : marks) visit(mark, true);
   }
 
@@ -130,7 +128,7 @@ TimeMatch find_moment(const History& history, WallTime time) {
   }
   if (certain.empty()) return doubtful;
   // The member that was furthest has applied its entries soonest after their commit.
-  sort_stably(certain, [](const auto& one) { return one.second.index; });
+  std::ranges::stable_sort(certain, {}, [](const auto& one) { return one.second.index; });
   const Stamp furthest = certain.back().second;
   for (const auto& [member, stamp] : certain) {
     const std::optional<Stamp> there =

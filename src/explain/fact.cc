@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/base/base64.h"
-#include "core/base/stable_sort.h"
 #include "core/base/text.h"
 #include "core/base/utf8.h"
 #include "core/kv/origin.h"
@@ -50,7 +49,7 @@ JsonFields& JsonFields::add(const JsonFields& others) {
 }
 
 void sort_by_time(std::vector<Fact>& facts) {
-  sort_stably(facts, [](const Fact& fact) { return fact.at; });
+  std::ranges::stable_sort(facts, {}, [](const Fact& fact) { return fact.at; });
 }
 
 std::string lines_of(const Fact& fact) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/stable_sort.h"
 #include "explain/texts.h"
 #include "explain/turn_text.h"
 #include "recorder/block_reader.h"
@@ -196,7 +195,7 @@ void KeyQuestion::add_unsent() {
 }
 
 void KeyQuestion::add_gaps() {
-  sort_stably(stretches_, [](const Stretch& stretch) { return stretch.after; });
+  std::ranges::stable_sort(stretches_, {}, [](const Stretch& stretch) { return stretch.after; });
   std::int64_t shown_to = stretches_.empty() ? 0 : stretches_.front().after;
   for (const Stretch& stretch : stretches_) {
     if (stretch.after > shown_to && stretch.began >= window_.from) {

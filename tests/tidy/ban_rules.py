@@ -45,7 +45,6 @@ BANNED_IN_CORE = [("cast", r"\breinterpret_cast\b(?!<(const )?(std::)?(u?int8_t|
 # In tests too.
 BANNED_EVERYWHERE = [
     ("sleep", r"\b(sleep_for|sleep_until|u?sleep|nanosleep)\s*\(", "simulated time, or waiting for the event itself"),
-    ("stable_sort", r"::stable_(sort|partition)\b", "sort_stably: clang refuses the one of libstdc++ 12"),
     ("namespace", r"^using namespace\b", "the names themselves"),
 ]
 MARKS = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
@@ -79,7 +78,7 @@ def total_orders(tree):
         for number, line in enumerate(tree.code_lines(path), 1):
             said = "total order" in " ".join(lines[max(0, number - 3):number]).lower()
             if _UNSTABLE_SORT.search(line) and not _SORT_BY_VALUE.search(line) and not said:
-                yield path, number, "use sort_stably, or say above in a comment why this is a total order"
+                yield path, number, "use stable_sort, or say above in a comment why this is a total order"
 
 
 def ordered_draws(tree: SourceTree) -> Iterator[tuple[str, int, str]]:

@@ -96,10 +96,10 @@ EXAMPLES = {
          "src/core/kv/txn_test.cc": "double x = 0;\n",
          "src/main.cc": 'std::getenv("ETCD_NAME");\n'}],
     "total_orders": [
-        ({"src/core/kv/txn.cc": "  std::sort(ops.begin(), ops.end(), by_key);\n"}, "sort_stably"),
-        ({"src/core/kv/txn.cc": "  std::nth_element(a, b, c);\n"}, "sort_stably"),
+        ({"src/core/kv/txn.cc": "  std::sort(ops.begin(), ops.end(), by_key);\n"}, "stable_sort"),
+        ({"src/core/kv/txn.cc": "  std::nth_element(a, b, c);\n"}, "stable_sort"),
         {"src/core/kv/txn.cc": "  // Keys are unique: a total order.\n  std::sort(ops.begin(), ops.end(), by_key);\n",
-         "src/core/raft/quorum.cc": "  std::sort(ids.begin(), ids.end());\n  sort_stably(ops, by_key);\n"}],
+         "src/core/raft/quorum.cc": "  std::sort(ids.begin(), ids.end());\n  std::stable_sort(a, b, c);\n"}],
     "ordered_draws": [
         ({"src/sim/plan.cc": "break_at(1 + prng_.below(9),\n  faults[prng_.below(3)]);\n"}, "two arguments"),
         {"src/sim/plan.cc": "if (prng.chance(1, 2)) add({prng.next(), prng.next()}, 3);\n"}],

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/stable_sort.h"
 #include "sim/plan/words.h"
 
 namespace metastore::sim {
@@ -15,7 +14,7 @@ void restore_overlap(Draft& draft) {
     // The member's own timeout must be able to come first.
     if (auto* ask = get_if<Ask>(&step.action.kind)) ask->patience = usual_patience * 3;
   }
-  sort_stably(draft.steps, [](const DraftStep& step) { return step.action.at; });
+  std::ranges::stable_sort(draft.steps, {}, [](const DraftStep& step) { return step.action.at; });
   // A stream's request has no end of its own. It is at work for as long as a write.
   const Duration settles = (draft.disk_time + draft.link_time * 2) * 2;
   Instant busy_until;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <tuple>
 
-#include "core/base/stable_sort.h"
 #include "core/kv/command.h"
 #include "core/kv/fields.h"
 #include "core/proto/field_numbers.h"
@@ -455,8 +454,9 @@ Draft Transcriber::finish(const Replica& replica) {
   member_ = 1;
   // The timer that failed may be due a little later in the scenario.
   wait(replica.config().request_timeout());
-  sort_stably(steps_,
-              [](const auto& one) { return std::tuple(one.second.revision, one.second.makes_revision, one.first); });
+  std::ranges::stable_sort(steps_, {}, [](const auto& one) {
+    return std::tuple(one.second.revision, one.second.makes_revision, one.first);
+  });
   Plan plan = recorded_plan(replica.config());
   plan.members = members();
   Draft draft = Draft::of(plan, {});

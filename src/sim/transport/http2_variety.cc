@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "api/grpc/grpc.h"
-#include "core/base/stable_sort.h"
 #include "sim/plan/draw_scaled.h"
 #include "sim/plan/reorder.h"
 
@@ -62,7 +61,7 @@ void Http2Variety::vary(api::Metadata& headers) {
     headers.emplace_back(name, draw_text());
   }
   reorder(headers, prng_);
-  sort_stably(headers, [](const auto& header) { return !header.first.starts_with(':'); });
+  std::ranges::stable_sort(headers, {}, [](const auto& header) { return !header.first.starts_with(':'); });
 }
 
 bool Http2Variety::change_settings(api::Http2Client& client, bool are_windows_shut) {

@@ -1,9 +1,8 @@
 #include "tools/undo/changes.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <utility>
-
-#include "core/base/stable_sort.h"
 
 namespace metastore::tools::undo {
 namespace {
@@ -66,7 +65,7 @@ Deletions::Deletions(const Changes& changes, Revision until, bool takes_leased) 
       creations_.push_back(std::exchange(created, event.revision));
     }
   }
-  sort_stably(deletions_, [](const Deletion& one) { return one.revision(); });
+  std::ranges::stable_sort(deletions_, {}, [](const Deletion& one) { return one.revision(); });
   // Equal revisions cannot be told apart, so this is a total order.
   std::ranges::sort(creations_);
 }
@@ -94,7 +93,7 @@ std::vector<Offer> Deletions::largest_earlier() const {
       offers.push_back({one.revision().previous(), one.revision(), 0, *one.key, one.event->time});
     ++offers.back().keys;
   }
-  sort_stably(offers, [](const Offer& offer) { return offer.keys; });
+  std::ranges::stable_sort(offers, {}, [](const Offer& offer) { return offer.keys; });
   std::ranges::reverse(offers);
   offers.resize(std::min(offers.size(), earlier_deletions_max));
   return offers;

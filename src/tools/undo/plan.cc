@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/bytes.h"
-#include "core/base/stable_sort.h"
 #include "core/base/text.h"
 
 namespace metastore::tools::undo {
@@ -84,7 +83,7 @@ void Planner::add(const KeyState* then, const KeyState* now) {
 
 UndoPlan Planner::finish() && {
   // Deletions go from the newest key to the oldest, so that no key outlives one that it may refer to.
-  sort_stably(plan_.differences, [](const Difference& one) {
+  std::ranges::stable_sort(plan_.differences, {}, [](const Difference& one) {
     const bool is_deletion = one.change == Change::created;
     return std::pair(is_deletion, is_deletion ? -one.created.value() : one.created.value());
   });

@@ -6,8 +6,6 @@
 #include <tuple>
 #include <utility>
 
-#include "core/base/stable_sort.h"
-
 namespace metastore::sim {
 namespace {
 
@@ -142,7 +140,7 @@ void ArchiveDisk::check_step() {
 void ArchiveDisk::check_pruning() {
   if (!is_healed_) return;
   std::vector<archive::FileName> all = names();
-  sort_stably(all, [](const auto& name) { return std::tuple(name.series, name.last, name.kind); });
+  std::ranges::stable_sort(all, {}, [](const auto& name) { return std::tuple(name.series, name.last, name.kind); });
   int bases = 0;
   std::uint64_t bytes = 0;
   std::set<std::uint64_t> seconds;  // From the second base on.
