@@ -245,7 +245,7 @@ class Server {
     if (path.empty()) return Done{};
     std::string text;
     if (const Step read = net::read_key_file(path, text); !read) return "--initial-root-password-file: " + read.error();
-    const Step parsed = read_password(std::move(text), root_password_);
+    const Step parsed = read_password(text, root_password_);
     if (trimmed(root_password_) != root_password_) {
       logger_.log({{LogLevel::warn,
                     "the root password begins or ends with a space, which a login must have too",

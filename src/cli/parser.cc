@@ -6,6 +6,7 @@
 #include "cli/absent_flags.h"
 #include "cli/help.h"
 #include "cli/suggestion.h"
+#include "core/base/saved_text.h"
 #include "core/base/text.h"
 
 namespace metastore::cli {
@@ -85,8 +86,7 @@ class Parser {
       for (std::string_view setting : environment) {
         if (!setting.starts_with(variable + "=")) continue;
         // A secret that was made from a file may have a byte order mark and a line end.
-        setting.remove_prefix(variable.size() + 1);
-        if (setting.starts_with("\xef\xbb\xbf")) setting.remove_prefix(3);
+        setting = without_byte_order_mark(setting.substr(variable.size() + 1));
         setting = setting.substr(0, setting.find_last_not_of("\r\n") + 1);
         if (!setting.empty()) add(*row, variable, setting);
       }

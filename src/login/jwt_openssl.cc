@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/base/base64.h"
+#include "core/base/saved_text.h"
 #include "net/tls/pem_openssl.h"
 
 namespace metastore::login {
@@ -171,8 +172,8 @@ Result<Key, std::string> key_for(const SignMethod& method, const std::string& pu
     return std::string("auth: missing key data");
   if (method.family == Family::hmac)
     return Key(EVP_PKEY_new_raw_private_key(EVP_PKEY_HMAC, nullptr, bytes_of(private_pem), private_pem.size()));
-  Key public_key = net::public_key_in(net::plain_text(public_pem));
-  Key private_key = net::private_key_in(net::plain_text(private_pem));
+  Key public_key = net::public_key_in(decode_saved_text(public_pem).value_or(""));
+  Key private_key = net::private_key_in(decode_saved_text(private_pem).value_or(""));
   if (!public_pem.empty() && public_key == nullptr)
     return std::string("pub-key has no public key or certificate in PEM format");
   if (!private_pem.empty() && private_key == nullptr)

@@ -125,7 +125,8 @@ class RootPassword(unittest.TestCase):
 
     def test_files_as_editors_save_them(self):
         for encoding in "utf-8", "utf-8-sig", "utf-16":
-            with Server(METASTORE, self.flags("a word\r\n".encode(encoding))) as member:
-                self.assertTrue(self.logs_in(member, "a word"), encoding)
-        for content, words in (b"\n", "is empty"), (b"a\nb", "one line"), (b"a" * 73, "72 bytes"), (b"p\xff", "UTF-8"):
+            with Server(METASTORE, self.flags("a w\u00f6rd\r\n".encode(encoding))) as member:
+                self.assertTrue(self.logs_in(member, "a w\u00f6rd"), encoding)
+        for content, words in ((b"\n", "is empty"), (b"a\nb", "one line"), (b"a" * 73, "72 bytes"), (b"p\xff", "UTF-8"),
+                               (b"\xff\xfep", "UTF-8"), (b"p\0w\0", "byte-order mark")):
             self.assertRaisesRegex(AssertionError, words, Server(METASTORE, self.flags(content)).__enter__)

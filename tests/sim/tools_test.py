@@ -56,6 +56,9 @@ class Tools(unittest.TestCase):
             self.assertEqual(0, done.returncode, done.stdout + done.stderr)
             hashes.add(done.stdout.split("hash=")[1])
         self.assertEqual(1, len(hashes))
+        for invalid in b"# \xe4\n" + clean.encode(), clean.encode("utf-16-le"), clean.encode("utf-16")[:-1]:
+            path.write_bytes(invalid)
+            self.assertIn("is not valid text", run("run", "--plan", path).stderr)
         for empty in "", " \r\n# Only a comment.\n":
             path.write_text(empty)
             done = run("run", "--plan", path)

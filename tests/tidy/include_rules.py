@@ -45,7 +45,7 @@ PURE_HEADERS_OF = {
     "core/base": {
         "absl/time/civil_time.h",  # The calendar, without a clock or a zone.
         "absl/strings/ascii.h", "absl/strings/escaping.h", "absl/strings/str_join.h", "absl/strings/str_split.h",
-        "boost/endian/conversion.hpp", "openssl/sha.h",
+        "boost/endian/conversion.hpp", "boost/locale/encoding_utf.hpp", "openssl/sha.h",
     },
     "core/replica": {"nlohmann/json.hpp"},  # etcd writes a member into its configuration change as JSON.
     "backup": {"nlohmann/json.hpp"},  # Its v2 store is JSON too.

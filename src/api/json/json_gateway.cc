@@ -6,6 +6,7 @@
 #include "api/http/web_socket.h"
 #include "api/json/json_reader.h"
 #include "api/json/json_scanner.h"
+#include "core/base/saved_text.h"
 #include "core/base/text.h"
 
 namespace metastore::api {
@@ -107,8 +108,7 @@ JsonCall::JsonCall(kv::Method method, std::string body)
 }
 
 void JsonCall::set_requests(std::string text) {
-  constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
-  requests_at_ = text.starts_with(byte_order_mark) ? byte_order_mark.size() : 0;
+  requests_at_ = text.size() - without_byte_order_mark(text).size();
   requests_ = std::move(text);
   if (JsonScanner(std::string_view(requests_).substr(requests_at_)).rest().empty()) std::string().swap(requests_);
 }

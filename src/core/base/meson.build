@@ -1,6 +1,6 @@
 base_lib = static_library('base',
   'assert.cc', 'base64.cc', 'bytes.cc', 'crc32c.cc', 'encoder.cc', 'error.cc', 'limits.cc', 'log_line.cc',
-  'memory.cc', 'prng.cc', 'rope.cc', 'scheduler.cc', 'sha1.cc', 'text.cc', 'urls.cc', 'utf8.cc',
+  'memory.cc', 'prng.cc', 'rope.cc', 'saved_text.cc', 'scheduler.cc', 'sha1.cc', 'text.cc', 'urls.cc', 'utf8.cc',
   implicit_include_directories: false, include_directories: root_inc,
   dependencies: [absl_dep, dependency('absl_strings').as_system(), libcrypto_dep])
 base_dep = declare_dependency(link_with: base_lib, include_directories: root_inc)

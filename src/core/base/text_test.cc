@@ -2,8 +2,21 @@
 
 #include <doctest/doctest.h>
 
+#include "core/base/saved_text.h"
+
 namespace metastore {
 namespace {
+
+TEST_CASE("saved text is UTF-16 only with a byte-order mark, and must then be valid") {
+  using std::string_view_literals::operator""sv;
+  const std::string text = "a\u00e4\U0001f511";
+  CHECK(decode_saved_text("\xef\xbb\xbf" + text) == text);
+  CHECK(decode_saved_text("\xff\xfe\x61\0\xe4\0\x3d\xd8\x11\xdd"sv) == text);
+  CHECK(decode_saved_text("\xfe\xff\0\x61\0\xe4\xd8\x3d\xdd\x11"sv) == text);
+  for (const std::string_view same : {""sv, "a\0b\0"sv, "\xe4"sv}) CHECK(decode_saved_text(same) == same);
+  for (const std::string_view invalid : {"\xff\xfe\x61"sv, "\xff\xfe\x3d\xd8\x61\0"sv, "\xfe\xff\xdd\x11"sv})
+    CHECK(!decode_saved_text(invalid));
+}
 
 TEST_CASE("numbers are padded and never cut") {
   CHECK(hexadecimal(0) == "0");

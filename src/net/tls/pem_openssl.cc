@@ -7,6 +7,8 @@
 #include <fstream>
 #include <system_error>
 
+#include "core/base/saved_text.h"
+
 namespace metastore::net {
 
 Status<std::string> read_key_file(const std::string& path, std::string& content) {
@@ -26,13 +28,13 @@ Status<std::string> read_key_file(const std::string& path, std::string& content)
   return Done{};
 }
 
-std::string plain_text(std::string content) {
-  if (content.starts_with("\xef\xbb\xbf")) content.erase(0, 3);
-  if (content.starts_with("\xff\xfe") || content.starts_with("\xfe\xff")) {
-    content.erase(0, 2);
-    std::erase(content, '\0');
-  }
-  return content;
+Status<std::string> read_pem_file(const std::string& path, std::string& pem) {
+  if (const Status<std::string> status = read_key_file(path, pem); !status) return status;
+  // As in Go, the bytes between the blocks may be in any encoding.
+  std::optional<std::string> decoded = decode_saved_text(pem);
+  if (!decoded) return path + " begins as UTF-16, but is not valid UTF-16";
+  pem = *std::move(decoded);
+  return Done{};
 }
 
 bool has_read_all(const std::string& pem, const std::string& type, std::size_t count) {

@@ -36,8 +36,8 @@ inline int give_no_password(char*, int, int, void*) { return 0; }
 
 /// An empty path reads nothing. Errors: a sentence that names the file.
 Status<std::string> read_key_file(const std::string& path, std::string& content);
-/// Removes byte-order marks and what UTF-16 puts between the letters. PEM is plain ASCII.
-std::string plain_text(std::string content);
+/// The same for a text, which may have a byte-order mark.
+Status<std::string> read_pem_file(const std::string& path, std::string& pem);
 
 /// After OpenSSL has read `count` blocks of this type and then has stopped: whether no block was damaged.
 bool has_read_all(const std::string& pem, const std::string& type, std::size_t count);

@@ -33,12 +33,6 @@ std::string last_error() {
   return reason == nullptr ? "it cannot be read" : reason;
 }
 
-Status<std::string> read_file(const std::string& path, std::string& content) {
-  Status<std::string> status = read_key_file(path, content);
-  content = plain_text(std::move(content));
-  return status;
-}
-
 Status<std::string> use_certificate(SSL_CTX& context, const std::string& pem, const std::string& path,
                                     const std::string& key_pem, const std::string& key_path) {
   const auto certificates = certificates_in(pem, path);
@@ -206,10 +200,11 @@ TlsContext::~TlsContext() {
 Result<TlsContext::Files, std::string> TlsContext::read(const TlsSettings& settings) {
   Files files;
   for (const auto& status :
-       {read_file(settings.certificate_file, files.certificate), read_file(settings.key_file, files.key),
-        read_file(settings.client_certificate_file, files.client_certificate),
-        read_file(settings.client_key_file, files.client_key), read_file(settings.authorities_file, files.authorities),
-        read_file(settings.revocations_file, files.revocations)}) {
+       {read_pem_file(settings.certificate_file, files.certificate), read_pem_file(settings.key_file, files.key),
+        read_pem_file(settings.client_certificate_file, files.client_certificate),
+        read_pem_file(settings.client_key_file, files.client_key),
+        read_pem_file(settings.authorities_file, files.authorities),
+        read_pem_file(settings.revocations_file, files.revocations)}) {
     if (!status) return status.error();
   }
   if (!settings.generated.empty()) files.certificate = files.key = settings.generated;

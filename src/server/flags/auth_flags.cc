@@ -4,27 +4,21 @@
 #include <map>
 #include <string_view>
 
+#include "core/base/saved_text.h"
 #include "core/base/text.h"
 #include "core/base/urls.h"
 #include "core/base/utf8.h"
 
 namespace metastore::server {
 
-Status<std::string> read_password(std::string text, std::string& password) {
-  if (text.starts_with("\xef\xbb\xbf")) text.erase(0, 3);
-  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) {
-    const std::size_t low = text.starts_with('\xff') ? 0 : 1;
-    const std::string wide = std::exchange(text, {});
-    for (std::size_t at = 2; at < wide.size(); at += 2) {
-      if (wide[at + 1 - low] != '\0' || (wide[at + low] & 0x80) != 0) return std::string("must be saved as UTF-8");
-      text += wide[at + low];
-    }
-  }
+Status<std::string> read_password(std::string_view saved, std::string& password) {
+  std::optional<std::string> decoded = decode_saved_text(saved);
+  if (!decoded || !is_utf8(*decoded)) return std::string("is not valid text; save it as UTF-8");
+  std::string& text = *decoded;
   text.erase(text.find_last_not_of("\r\n") + 1);
   if (trimmed(text).empty()) return std::string("is empty");
   if (text.find_first_of(std::string_view("\r\n\0", 3)) != std::string::npos)
-    return std::string("must have one line of text");
-  if (!is_utf8(text)) return std::string("must be saved as UTF-8");
+    return std::string("must have one line of text, in UTF-8 or with a byte-order mark");
   if (text.size() > 72) return std::string("has more than the 72 bytes that a password may have");
   password = std::move(text);
   return Done{};

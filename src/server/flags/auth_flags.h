@@ -27,7 +27,7 @@ struct AuthPlan {
 };
 
 /// The password in such a file, without a byte order mark and line ends. Errors: a clause about the file.
-Status<std::string> read_password(std::string text, std::string& password);
+Status<std::string> read_password(std::string_view saved, std::string& password);
 
 /// Adds to `warnings` what it ignores. Errors: a sentence that says what to change.
 Result<AuthPlan, std::string> auth_of(const Flags& flags, std::vector<std::string>& warnings);

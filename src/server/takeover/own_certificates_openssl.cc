@@ -26,8 +26,8 @@ Result<std::vector<net::Certificate>, std::string> read_certificates(const std::
                                                                      std::vector<std::string>& notes) {
   if (path.empty()) return std::vector<net::Certificate>();
   std::string content;
-  if (const auto status = net::read_key_file(path, content); !status) return status.error();
-  auto all = net::certificates_in(net::plain_text(std::move(content)), path);
+  if (const auto status = net::read_pem_file(path, content); !status) return status.error();
+  auto all = net::certificates_in(content, path);
   if (!all) return all;
   for (const net::Certificate& one : all.value()) {
     if (X509_cmp_timeframe(nullptr, X509_get0_notBefore(one.get()), X509_get0_notAfter(one.get())) == 0) continue;

@@ -8,19 +8,20 @@
 #include <cstdio>
 #include <fstream>
 
+#include "core/base/saved_text.h"
+#include "core/base/text.h"
+#include "core/base/utf8.h"
+
 namespace metastore::sim {
 
-std::string clean_text(std::string text) {
-  if (text.starts_with("\xef\xbb\xbf")) text.erase(0, 3);
-  // Scenarios are written in ASCII, with escapes for other bytes.
-  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) std::erase(text.erase(0, 2), '\0');
+std::string clean_text(std::string_view text) {
   std::string clean;
   for (std::string_view rest = text; !rest.empty();) {
-    std::string line(rest.substr(0, rest.find_first_of("\r\n")));
-    rest.remove_prefix(line.size());
+    const std::string_view whole = rest.substr(0, rest.find_first_of("\r\n"));
+    rest.remove_prefix(whole.size());
     if (rest.starts_with('\r')) rest.remove_prefix(1);
     if (rest.starts_with('\n')) rest.remove_prefix(1);
-    line.erase(line.find_last_not_of(" \t") + 1).erase(0, line.find_first_not_of(" \t"));
+    std::string line(trimmed(whole));
     std::replace(line.begin(), std::ranges::find(line, '"'), '\t', ' ');
     clean += line + "\n";
   }
@@ -32,8 +33,13 @@ std::optional<std::string> read_text_file(const std::string& path) {
   std::string text;
   for (std::array<char, 65'536> part{}; in.read(part.data(), part.size()).gcount() > 0;)
     text.append(part.data(), static_cast<std::size_t>(in.gcount()));
-  if (in.eof()) return clean_text(std::move(text));
-  std::perror(("cannot read " + path).c_str());
+  if (!in.eof()) {
+    std::perror(("cannot read " + path).c_str());
+    return std::nullopt;
+  }
+  const std::optional<std::string> decoded = decode_saved_text(text);
+  if (decoded && is_utf8(*decoded) && decoded->find('\0') == std::string::npos) return clean_text(*decoded);
+  std::fprintf(stderr, "%s is not valid text; save it as UTF-8\n", path.c_str());
   return std::nullopt;
 }
 

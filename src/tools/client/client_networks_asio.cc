@@ -15,7 +15,7 @@ Status<std::string> obtain_password(ClientSettings& settings) {
   if (const std::string& path = settings.password_file; !path.empty()) {
     std::string text;
     if (const auto read = net::read_key_file(path, text); !read) return "--password-file: " + read.error();
-    const Status<std::string> parsed = server::read_password(std::move(text), settings.password.emplace());
+    const Status<std::string> parsed = server::read_password(text, settings.password.emplace());
     return parsed ? parsed : "--password-file: " + path + " " + parsed.error();
   }
   const char* const password = ::getpass("Password: ");
