@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/status.hpp>
 #include <boost/beast/http/string_body.hpp>
 #include <limits>
 #include <utility>
@@ -34,6 +35,8 @@ std::string origin_form(std::string_view target) {
 }
 
 }  // namespace
+
+std::string_view http_reason(int status) { return view_of(http::obsolete_reason(static_cast<http::status>(status))); }
 
 struct Http1Session::Parser {
   explicit Parser(const SessionOptions& options) {

@@ -1,6 +1,6 @@
 // The server's side of one HTTP/1.1 connection: bytes in, bytes out, one request at a time. Pipelined requests wait as
-// bytes until the one before them is answered. Of Boost.Beast only the parser is used, which does no I/O, so this runs
-// in the simulator too. Source: RFC 9112.
+// bytes until the one before them is answered. Of Boost.Beast only the parser and the reason phrases are used. They do
+// no I/O, so this runs in the simulator too. Source: RFC 9112.
 #ifndef METASTORE_API_HTTP_HTTP1_SESSION_H_
 #define METASTORE_API_HTTP_HTTP1_SESSION_H_
 
@@ -86,6 +86,9 @@ class Http1Session {
   bool ending_ = false;
   bool is_shutting_down_ = false;
 };
+
+/// "Not Found" for 404.
+std::string_view http_reason(int status);
 
 }  // namespace metastore::api
 

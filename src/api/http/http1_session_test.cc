@@ -107,9 +107,9 @@ TEST_CASE("an invalid or too large request gets an error and ends the connection
   CHECK(answer("GET / HTTP/3.0\r\n\r\n") == "HTTP/1.1 505 HTTP Version Not Supported");
   CHECK(answer("GET / HTTP/1.1\r\nX: " + std::string(300, 'x') + "\r\n\r\n") ==
         "HTTP/1.1 431 Request Header Fields Too Large");
-  CHECK(answer("POST / HTTP/1.1\r\nContent-Length: 11\r\n\r\n") == "HTTP/1.1 413 Request Entity Too Large");
+  CHECK(answer("POST / HTTP/1.1\r\nContent-Length: 11\r\n\r\n") == "HTTP/1.1 413 Payload Too Large");
   CHECK(answer("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nb\r\n01234567890\r\n") ==
-        "HTTP/1.1 413 Request Entity Too Large");
+        "HTTP/1.1 413 Payload Too Large");
   CHECK(answer("POST / HTTP/1.1\r\nContent-Length: x\r\n\r\n") == "HTTP/1.1 400 Bad Request");
   CHECK(answer("GET / HTTP/1.1\r\n\r\n") == "HTTP/1.1 400 Bad Request");
   CHECK(answer("GET / HTTP/1.1\r\nHost: x\r\nHost: x\r\n\r\n") == "HTTP/1.1 400 Bad Request");

@@ -4,39 +4,6 @@
 #include <cstddef>
 
 namespace metastore::api {
-namespace {
-
-struct Reason {
-  int status;
-  std::string_view text;
-};
-
-constexpr Reason reasons[] = {
-    {101, "Switching Protocols"},
-    {200, "OK"},
-    {204, "No Content"},
-    {304, "Not Modified"},
-    {308, "Permanent Redirect"},
-    {400, "Bad Request"},
-    {401, "Unauthorized"},
-    {403, "Forbidden"},
-    {404, "Not Found"},
-    {405, "Method Not Allowed"},
-    {409, "Conflict"},
-    {410, "Gone"},
-    {412, "Precondition Failed"},
-    {413, "Request Entity Too Large"},
-    {421, "Misdirected Request"},
-    {429, "Too Many Requests"},
-    {431, "Request Header Fields Too Large"},
-    {500, "Internal Server Error"},
-    {501, "Not Implemented"},
-    {503, "Service Unavailable"},
-    {504, "Gateway Timeout"},
-    {505, "HTTP Version Not Supported"},
-};
-
-}  // namespace
 
 std::optional<std::string_view> HttpRequest::header(std::string_view name) const {
   for (const auto& [known, value] : headers) {
@@ -83,13 +50,6 @@ std::string headers_too_large(std::uint64_t bytes_max) {
 
 std::string body_too_large(std::uint64_t bytes_max) {
   return "the body exceeds " + std::to_string(bytes_max) + " bytes";
-}
-
-std::string_view http_reason(int status) {
-  for (const Reason& reason : reasons) {
-    if (reason.status == status) return reason.text;
-  }
-  return "Unknown";
 }
 
 int http_status(StatusCode code) {

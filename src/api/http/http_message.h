@@ -63,8 +63,6 @@ std::string header_lines(const HttpResponse& response, bool is_whole);
 /// The reasons for status 431 and status 413.
 std::string headers_too_large(std::uint64_t bytes_max);
 std::string body_too_large(std::uint64_t bytes_max);
-/// "Not Found" for 404.
-std::string_view http_reason(int status);
 /// The status that grpc-gateway sends for `code`.
 int http_status(StatusCode code);
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/grpc/rpc.h"
+#include "api/http/http1_session.h"
 #include "api/http/web_socket.h"
 #include "api/json/json_reader.h"
 #include "api/json/json_scanner.h"
