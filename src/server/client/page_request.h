@@ -1,12 +1,10 @@
-// One GET by HTTP/1.1 on a connection of its own. It reads only what MetaStore or etcd sends for a page: a response
-// with a Content-Length, or in chunks without extensions and trailers.
+// One GET by HTTP/1.1 on a connection of its own. Beast parses the response.
 #ifndef METASTORE_SERVER_CLIENT_PAGE_REQUEST_H_
 #define METASTORE_SERVER_CLIENT_PAGE_REQUEST_H_
 
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "core/base/result.h"
 #include "core/base/time.h"
@@ -27,23 +25,22 @@ struct PageWish {
 struct PageAnswer {
   int status = 0;  ///< 0: there was no response, and `body` says why.
   std::string body;
-  std::string head = {};  ///< The status line and the headers, in lower case.
-
-  /// Empty if there is no such header. `name` is in lower case.
-  std::string_view header(std::string_view name) const;
+  std::string cluster_id = {};  ///< The header X-Etcd-Cluster-ID, which a peer port sends.
 };
 
 class PageRequest final : private port::Connector, private port::ConnectionUser, private port::Task {
  public:
   /// `on_end` runs soon after there is an answer. All references outlive this.
   PageRequest(port::Loop& loop, port::Network& network, const Url& url, const PageWish& wish, port::Task& on_end);
-  ~PageRequest() { loop_.cancel(*this); }
+  ~PageRequest();
   PageRequest(const PageRequest&) = delete;
   PageRequest& operator=(const PageRequest&) = delete;
 
   const std::optional<PageAnswer>& answer() const { return answer_; }
 
  private:
+  struct Parser;
+
   void on_connected(std::unique_ptr<port::Connection> connection) override;
   void on_connect_failed(const port::ConnectError& error) override { end({0, error.message}); }
   void on_bytes(BytesView bytes) override;
@@ -56,7 +53,8 @@ class PageRequest final : private port::Connector, private port::ConnectionUser,
   port::Task& on_end_;
   const Duration answer_timeout_;
   std::string request_;
-  std::string received_;
+  std::string unparsed_;
+  const std::unique_ptr<Parser> parser_;
   std::optional<PageAnswer> answer_;
   std::unique_ptr<port::ConnectAttempt> attempt_;
   std::unique_ptr<port::Connection> connection_;

@@ -38,7 +38,7 @@ constexpr int applied_state_attempts_max = 10;
 
 Result<std::vector<Member>, std::string> read_members_page(const PageAnswer& answer, ClusterId expected) {
   if (answer.status == 0) return to_notation(answer.body);
-  const std::uint64_t cluster = to_integer<std::uint64_t>(answer.header("x-etcd-cluster-id"), 16).value_or(0);
+  const std::uint64_t cluster = to_integer<std::uint64_t>(answer.cluster_id, 16).value_or(0);
   auto members = decode_members_json(answer.body);
   if (answer.status != 200 || !members) return "/members has the status " + std::to_string(answer.status);
   if (ClusterId(cluster) != expected) return std::string("a member of another cluster answers");
