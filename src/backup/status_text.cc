@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 
+#include "core/base/json_text.h"
 #include "core/base/text.h"
 
 namespace metastore::backup {
@@ -47,8 +48,9 @@ std::string describe(const SnapshotStatus& status, std::string_view format) {
   const std::string keys = std::to_string(status.keys);
   const std::string size = std::to_string(status.size_bytes);
   if (format == "json") {
-    return R"({"hash":)" + hash + R"(,"revision":)" + revision + R"(,"totalKey":)" + keys + R"(,"totalSize":)" + size +
-           R"(,"version":")" + status.version + "\"}\n";
+    JsonText json;
+    json.raw("hash", hash).raw("revision", revision).raw("totalKey", keys).raw("totalSize", size);
+    return json.string("version", status.version).line();
   }
   if (format == "fields") {
     return "\"Hash\" : " + hash + "\n\"Revision\" : " + revision + "\n\"Keys\" : " + keys + "\n\"Size\" : " + size +

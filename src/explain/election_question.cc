@@ -141,7 +141,7 @@ void ElectionQuestion::add_cause(Election& election, const Reign& former, const 
   fact.text += std::string(election.is_planned ? ", planned, " : ", unplanned, ") + span_text(reign.began - last_seen) +
                " after the last sign of " + former.name + ": " +
                (best != nullptr ? best->fact.text : "these recordings do not show why");
-  if (best != nullptr) fact.fields.add(best->fact.fields);
+  if (best != nullptr) fact.fields.json.add(best->fact.fields.json);
   fact.fields.text("former_leader", former.name).span("without_leader", reign.began - last_seen);
   fact.fields.text("cause", best != nullptr ? best->fact.kind : "unknown");
 }

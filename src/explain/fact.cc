@@ -16,14 +16,9 @@ std::string Scene::name_of(MemberId id) const {
   return other != nullptr && !other->name.empty() ? shown(other->name) : raft::describe(id);
 }
 
-JsonFields& JsonFields::json(std::string_view name, std::string_view value) {
-  members_.append(members_.empty() ? "\"" : ",\"").append(name).append("\":").append(value);
-  return *this;
-}
-
 JsonFields& JsonFields::text(std::string_view name, BytesView value) {
-  if (is_utf8(value)) return json(name, json_string(value, JsonStyle::visible));
-  return json(std::string(name) + "_base64", json_string(encode_base64(value), JsonStyle::plain));
+  is_utf8(value) ? json.string(name, value) : json.string(std::string(name) + "_base64", encode_base64(value));
+  return *this;
 }
 
 JsonFields& JsonFields::instant(std::string_view name, WallTime value) { return text(name, wall_text(value)); }
@@ -35,17 +30,6 @@ JsonFields& JsonFields::span(std::string_view name, Duration value) {
 JsonFields& JsonFields::client(std::string_view user, const auth::Caller& caller) {
   if (!user.empty()) text("user", user);
   return caller.address.empty() ? *this : text("address", caller.address.view());
-}
-
-JsonFields& JsonFields::list(std::string_view name, const std::vector<std::string>& objects) {
-  std::string items;
-  for (const std::string& object : objects) items += (items.empty() ? "" : ",") + object;
-  return json(name, "[" + items + "]");
-}
-
-JsonFields& JsonFields::add(const JsonFields& others) {
-  members_ += (members_.empty() || others.members_.empty() ? "" : ",") + others.members_;
-  return *this;
 }
 
 void sort_by_time(std::vector<Fact>& facts) {
@@ -71,12 +55,10 @@ std::string lines_of(const Fact& fact) {
 
 std::string json_of(const Fact& fact) {
   JsonFields all;
-  all.instant("time", fact.at).text("member", fact.member).text("kind", fact.kind).add(fact.fields);
+  all.instant("time", fact.at).text("member", fact.member).text("kind", fact.kind).json.add(fact.fields.json);
   all.text("text", fact.text);
-  std::vector<std::string> details;
-  details.reserve(fact.details.size());
-  for (const Fact& detail : fact.details) details.push_back(json_of(detail));
-  return all.list("details", details).object();
+  all.json.array("details", fact.details, [&](const Fact& detail) { all.json.raw({}, json_of(detail)); });
+  return all.json.object();
 }
 
 void Author::learn(const Scene& scene, const Dialogue::Applied& applied, const kv::Command& command) {

@@ -5,30 +5,25 @@
 #include <string>
 #include <vector>
 
+#include "core/base/json_text.h"
 #include "explain/scene.h"
 
 namespace metastore::explain {
 
-/// The members of a JSON object. Each function adds one.
+/// The members of a JSON object, in the forms that all facts share. Each function adds one.
 class JsonFields {
  public:
   /// Bytes that are not UTF-8 go into NAME_base64 instead.
   JsonFields& text(std::string_view name, BytesView value);
-  JsonFields& number(std::string_view name, auto value) { return json(name, std::to_string(value)); }
-  JsonFields& flag(std::string_view name, bool value) { return json(name, value ? "true" : "false"); }
+  JsonFields& number(std::string_view name, auto value) { return json.number(name, value), *this; }
+  JsonFields& flag(std::string_view name, bool value) { return json.flag(name, value), *this; }
   JsonFields& instant(std::string_view name, WallTime value);
   /// As NAME_us.
   JsonFields& span(std::string_view name, Duration value);
   /// As user and address, where they are known.
   JsonFields& client(std::string_view user, const auth::Caller& caller);
-  JsonFields& list(std::string_view name, const std::vector<std::string>& objects);
-  /// `value` is JSON already.
-  JsonFields& json(std::string_view name, std::string_view value);
-  JsonFields& add(const JsonFields& others);
-  std::string object() const { return "{" + members_ + "}"; }
 
- private:
-  std::string members_;
+  JsonText json{JsonStyle::visible};
 };
 
 struct Fact {

@@ -219,7 +219,7 @@ std::vector<Fact> KeyQuestion::answer() {
     if (!window_.contains(change.fact.at)) continue;
     if (change.has_author) {
       change.fact.text += ", by " + change.author.text();
-      change.fact.fields.add(change.author.fields());
+      change.fact.fields.json.add(change.author.fields().json);
     }
     facts_.push_back(std::move(change.fact));
   }

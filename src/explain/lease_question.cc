@@ -195,7 +195,7 @@ std::vector<Fact> LeaseQuestion::answer() {
   for (auto& [index, act] : acts_) {
     if (act.author) {
       act.fact.text += ", by " + act.author->text();
-      act.fact.fields.add(act.author->fields());
+      act.fact.fields.json.add(act.author->fields().json);
     }
     add(std::move(act.fact));
   }

@@ -232,7 +232,7 @@ void SlowQuestion::add_if_slow(const Scene& scene, Recording& recording, Wait& w
   JsonFields waits;
   for (const std::string_view name : {"queue", "leader", "disk", "quorum", "apply", "answer"})
     waits.number(name, time_under(wait.spent, &StageNames::name, name).microseconds());
-  fact.fields.json("waits_us", waits.object());
+  fact.fields.json.raw("waits_us", waits.json.object());
   for (const std::string_view field : {"disk", "quorum", "apply", "client", "password", "election", "frozen"})
     fact.fields.span(field, time_under(wait.spent, &StageNames::field, field));
   static_assert(std::size(stage_names) == stages);

@@ -7,6 +7,7 @@
 #include "api/http/web_socket.h"
 #include "api/json/json_reader.h"
 #include "api/json/json_scanner.h"
+#include "core/base/json_text.h"
 #include "core/base/saved_text.h"
 #include "core/base/text.h"
 
@@ -71,11 +72,10 @@ constexpr JsonRoute routes[] = {
     {"election/resign", "/v3electionpb.Election/Resign"},
 };
 
-std::string error_members(const GrpcStatus& status) {
-  std::string message;
-  append_json_string(message, status.message);
-  return R"("error":)" + message + R"(,"code":)" + std::to_string(static_cast<int>(status.code)) + R"(,"message":)" +
-         message;
+JsonText error_members(const GrpcStatus& status) {
+  JsonText json;
+  json.string("error", status.message).number("code", static_cast<int>(status.code)).string("message", status.message);
+  return json;
 }
 
 }  // namespace
@@ -98,7 +98,7 @@ Result<kv::Method, GrpcStatus> find_json_method(const HttpRequest& request) {
 }
 
 HttpResponse json_error(const GrpcStatus& status) {
-  HttpResponse response{http_status(status.code), json_text, "{" + error_members(status) + "}"};
+  HttpResponse response{http_status(status.code), json_text, error_members(status).object()};
   if (status.code == StatusCode::unauthenticated) response.headers = header_line("WWW-Authenticate", status.message);
   return response;
 }
@@ -163,8 +163,9 @@ HttpResponse JsonCall::error_response(const GrpcStatus& status) const {
 std::string JsonCall::error_part(const GrpcStatus& status) const {
   if (!rpc_.streams_responses) return {};
   const int http = http_status(status.code);
-  return R"({"error":{)" + error_members(status) + R"(,"grpc_code":)" + std::to_string(static_cast<int>(status.code)) +
-         R"(,"http_code":)" + std::to_string(http) + R"(,"http_status":)" + in_quotes(http_reason(http)) + "}}\n";
+  JsonText error = error_members(status);
+  error.number("grpc_code", static_cast<int>(status.code)).number("http_code", http);
+  return JsonText().raw("error", error.string("http_status", http_reason(http)).object()).line();
 }
 
 }  // namespace metastore::api

@@ -6,6 +6,7 @@
 
 #include "api/grpc/grpc.h"
 #include "core/base/assert.h"
+#include "core/base/json_text.h"
 
 namespace metastore::api {
 namespace {
@@ -120,9 +121,10 @@ void HealthCheck::on_answer(std::optional<std::string_view> error) {
 HttpResponse HealthCheck::response() const {
   // Errors end in a line end, as those of Go's http.Error().
   if (!lists_checks_) {
-    const std::string reason = R"(","reason":)" + in_quotes(reason_) + "}";
-    if (reason_.empty()) return {200, plain_text, R"({"health":"true)" + reason};
-    return {503, plain_text, R"({"health":"false)" + reason + "\n"};
+    JsonText json;
+    json.string("health", reason_.empty() ? "true" : "false").string("reason", reason_);
+    if (reason_.empty()) return {200, plain_text, json.object()};
+    return {503, plain_text, json.line()};
   }
   bool has_passed = true;
   std::string lines;
@@ -149,12 +151,11 @@ HttpResponse metrics_response(std::string text) {
 }
 
 HttpResponse version_response(const port::Versions& versions) {
-  const auto or_else = [](const std::string& version, std::string_view none) {
-    return in_quotes(version.empty() ? none : std::string_view(version));
-  };
-  return {200, json_text,
-          R"({"etcdserver":)" + in_quotes(versions.server) + R"(,"etcdcluster":)" +
-              or_else(versions.cluster, "not_decided") + R"(,"storage":)" + or_else(versions.storage, "unknown") + "}"};
+  JsonText json;
+  json.string("etcdserver", versions.server);
+  json.string("etcdcluster", versions.cluster.empty() ? "not_decided" : versions.cluster);
+  json.string("storage", versions.storage.empty() ? "unknown" : versions.storage);
+  return {200, json_text, json.object()};
 }
 
 HttpResponse not_found() { return {404, plain_text, "404 page not found\n"}; }

@@ -2,45 +2,42 @@
 
 #include <string_view>
 
-#include "core/base/text.h"
+#include "core/base/json_text.h"
 
 namespace metastore::server {
 namespace {
-
-std::string quoted_id(MemberId id) { return '"' + hexadecimal(id.value()) + '"'; }
 
 std::string_view state_name(raft::Role role) {
   constexpr std::string_view names[] = {"StateFollower", "StatePreCandidate", "StateCandidate", "StateLeader"};
   return names[static_cast<std::size_t>(role)];
 }
 
-std::string progress_member(const raft::PeerStatus& peer) {
-  const char* state = peer.is_snapshotted ? "StateSnapshot" : peer.is_probed ? "StateProbe" : "StateReplicate";
-  return quoted_id(peer.id) + R"(:{"match":)" + std::to_string(peer.match_index.value()) + R"(,"next":)" +
-         std::to_string(peer.next_index.value()) + R"(,"state":")" + state + "\"}";
+void add_progress(JsonText& json, const raft::PeerStatus& peer) {
+  json.object(hexadecimal(peer.id.value()), [&] {
+    json.number("match", peer.match_index.value()).number("next", peer.next_index.value());
+    json.string("state", peer.is_snapshotted ? "StateSnapshot" : peer.is_probed ? "StateProbe" : "StateReplicate");
+  });
 }
 
 }  // namespace
 
 std::string debug_variables_text(MemberId self, const Replica& replica, const port::Process* process) {
   const raft::Raft& raft = replica.raft();
-  std::string text = "{\n";
-  if (process != nullptr)
-    text += "\"file_descriptor_limit\": " + std::to_string(process->use().descriptors_max) + ",\n";
-  text += R"("raft.status": {"id":)" + quoted_id(self);
-  text += R"(,"term":)" + std::to_string(raft.term().value());
-  text += R"(,"vote":)" + quoted_id(raft.hard_state().vote);
-  text += R"(,"commit":)" + std::to_string(raft.commit_index().value());
-  text += R"(,"lead":)" + quoted_id(raft.leader());
-  text.append(R"(,"raftState":")").append(state_name(raft.role()));
-  text += R"(","applied":)" + std::to_string(replica.status().applied_index.value());
-  text += R"(,"progress":{)";
-  if (raft.role() == raft::Role::leader) {
-    text +=
-        progress_member({.id = self, .match_index = raft.persisted_index(), .next_index = raft.last_index().next()});
-  }
-  for (const raft::PeerStatus& peer : raft.peers()) text += ',' + progress_member(peer);
-  return text + R"(},"leadtransferee":)" + quoted_id(raft.transferee()) + "}\n}\n";
+  JsonText json;
+  if (process != nullptr) json.number("file_descriptor_limit", process->use().descriptors_max);
+  json.object("raft.status", [&] {
+    json.string("id", hexadecimal(self.value())).number("term", raft.term().value());
+    json.string("vote", hexadecimal(raft.hard_state().vote.value())).number("commit", raft.commit_index().value());
+    json.string("lead", hexadecimal(raft.leader().value())).string("raftState", state_name(raft.role()));
+    json.number("applied", replica.status().applied_index.value());
+    json.object("progress", [&] {
+      if (raft.role() == raft::Role::leader)
+        add_progress(json, {.id = self, .match_index = raft.persisted_index(), .next_index = raft.last_index().next()});
+      for (const raft::PeerStatus& peer : raft.peers()) add_progress(json, peer);
+    });
+    json.string("leadtransferee", hexadecimal(raft.transferee().value()));
+  });
+  return json.line();
 }
 
 }  // namespace metastore::server

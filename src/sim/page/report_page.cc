@@ -2,21 +2,14 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <vector>
 
-#include "core/base/text.h"
+#include "core/base/json_text.h"
 #include "sim/page/report_script.h"
 
 namespace metastore::sim {
 namespace {
-
-std::string script_string(BytesView bytes) { return json_string(bytes, JsonStyle::visible); }
-
-std::string json_state(const MemberState& state) {
-  return "[" + std::string(state.is_up ? "1" : "0") + "," + script_string(state.role) + "," +
-         std::to_string(state.term) + "," + std::to_string(state.leader) + "," + std::to_string(state.commit) + "," +
-         std::to_string(state.applied) + "," + std::to_string(state.revision) + "]";
-}
 
 /// Sorts lanes: members first, then the network, the clients, and the watchers and lease clients, each by number.
 struct LaneOrder {
@@ -48,59 +41,47 @@ class Data {
   }
 
   std::string json() const {
-    std::string out = "{\"lanes\":[";
-    for (const auto& [lane, number] : lanes_) out += (number > 0 ? "," : "") + script_string(lane);
-    out += "],\n\"moments\":[";
-    for (std::size_t i = 0; i < diagram_.moments().size(); ++i) {
-      const Diagram::Moment& moment = diagram_.moments()[i];
-      out += (i > 0 ? ",\n[" : "\n[") + std::to_string(moment.at.nanoseconds()) + "," + std::to_string(moment.event) +
-             "," + std::to_string(moment.number) + "]";
-    }
-    return out + "],\n" + happenings() + arrows() + recording() + "}";
+    JsonText json(JsonStyle::visible);
+    json.strings("lanes", std::views::keys(lanes_));
+    json.array("moments", diagram_.moments(), [&](const Diagram::Moment& moment) {
+      json.row({}, moment.at.nanoseconds(), moment.event, moment.number);
+    });
+    add_happenings(json);
+    json.array("arrows", diagram_.arrows(), [&](const Arrow& arrow) {
+      const auto to = arrow.to_moment ? static_cast<std::int64_t>(diagram_.place_of(*arrow.to_moment)) : -1;
+      json.row({}, diagram_.place_of(arrow.from_moment), to, lanes_.at(arrow.from), lanes_.at(arrow.to), arrow.text);
+    });
+    if (diagram_.origin()) add_recording(json);
+    return json.object();
   }
 
  private:
-  std::string lane(const std::string& name) const { return std::to_string(lanes_.at(name)); }
-
-  std::string place(std::size_t moment) const { return std::to_string(diagram_.place_of(moment)); }
-
-  std::string happenings() const {
-    std::string all;
-    std::string landmarks;
+  void add_happenings(JsonText& json) const {
     std::size_t number = 0;
-    for (const Happening& happening : diagram_.happenings()) {
-      all += (all.empty() ? "\n[" : ",\n[") + place(happening.moment) + "," + lane(happening.lane) + "," +
-             std::to_string(static_cast<int>(happening.kind)) + "," + script_string(happening.text);
-      all += happening.state ? "," + json_state(*happening.state) + "]" : "]";
-      if (happening.is_landmark) landmarks += (landmarks.empty() ? "" : ",") + std::to_string(number);
+    json.array("landmarks", diagram_.happenings(), [&](const Happening& happening) {
+      if (happening.is_landmark) json.number({}, number);
       ++number;
-    }
-    return "\"landmarks\":[" + landmarks + "],\n\"happenings\":[" + all + "],\n";
-  }
-
-  std::string arrows() const {
-    std::string out;
-    for (const Arrow& arrow : diagram_.arrows()) {
-      out += (out.empty() ? "\n[" : ",\n[") + place(arrow.from_moment) + "," +
-             (arrow.to_moment ? place(*arrow.to_moment) : "-1") + "," + lane(arrow.from) + "," + lane(arrow.to) + "," +
-             script_string(arrow.text) + "]";
-    }
-    return "\"arrows\":[" + out + "]";
+    });
+    json.array("happenings", diagram_.happenings(), [&](const Happening& happening) {
+      json.array({}, [&] {
+        json.number({}, diagram_.place_of(happening.moment)).number({}, lanes_.at(happening.lane));
+        json.number({}, static_cast<int>(happening.kind)).string({}, happening.text);
+        if (const auto& state = happening.state)
+          json.row({}, state->is_up, state->role, state->term, state->leader, state->commit, state->applied,
+                   state->revision);
+      });
+    });
   }
 
   /// What only the page of recordings has. The origin is in microseconds, which a script's numbers hold exactly.
-  std::string recording() const {
-    if (!diagram_.origin()) return "";
-    std::string labels;
-    for (const auto& [name, label] : diagram_.labels())
-      labels += (labels.empty() ? "\n" : ",\n") + script_string(name) + ":" + script_string(label);
-    std::string bands;
-    for (const Band& band : diagram_.bands()) {
-      bands += (bands.empty() ? "\n[" : ",\n[") + lane(band.lane) + "," + std::to_string(band.from.nanoseconds()) +
-               "," + std::to_string(band.to.nanoseconds()) + "]";
-    }
-    return ",\n\"origin\":" + std::to_string(diagram_.origin()->unix_nanoseconds / 1'000) + ",\"labels\":{" + labels +
-           "},\n\"bands\":[" + bands + "]";
+  void add_recording(JsonText& json) const {
+    json.number("origin", diagram_.origin()->unix_nanoseconds / 1'000);
+    json.object("labels", [&] {
+      for (const auto& [name, label] : diagram_.labels()) json.string(name, label);
+    });
+    json.array("bands", diagram_.bands(), [&](const Band& band) {
+      json.row({}, lanes_.at(band.lane), band.from.nanoseconds(), band.to.nanoseconds());
+    });
   }
 
   const Diagram& diagram_;
@@ -112,8 +93,9 @@ class Data {
 std::string report_page(Diagram& diagram, std::string_view title, std::string_view verdict, std::string_view plan) {
   diagram.thin_out();
   std::string page(report_head);
-  page += "<script>const run = {\"title\":" + script_string(title) + ",\"verdict\":" + script_string(verdict) +
-          ",\"plan\":" + script_string(plan) + "};\nconst data = " + Data(diagram).json() + ";\n</script>\n";
+  JsonText run(JsonStyle::visible);
+  run.string("title", title).string("verdict", verdict).string("plan", plan);
+  page += "<script>const run = " + run.object() + ";\nconst data = " + Data(diagram).json() + ";\n</script>\n";
   page += report_model;
   page += report_view;
   return page;

@@ -3,6 +3,7 @@
 
 #include "api/calls/store_messages.h"
 #include "core/base/integer.h"
+#include "core/base/text.h"
 #include "explain/key_question.h"
 #include "explain/lease_question.h"
 #include "explain/slow_question.h"
@@ -148,11 +149,10 @@ void print_json(const SideBySide& traces, const Hearing& hearing, const std::vec
     for (const Hearing::Recorded& run : runs) {
       explain::JsonFields fields;
       fields.text("member", run.member).instant("from", run.from).instant("to", run.to).text("ending", run.ending);
-      recordings.push_back(fields.span("clock_shift", traces.tracks()[trace - 1].replayer->shift()).object());
+      recordings.push_back(fields.span("clock_shift", traces.tracks()[trace - 1].replayer->shift()).json.object());
     }
   }
-  std::fprintf(result_stream, "],\n%s\n",
-               explain::JsonFields().list("recordings", recordings).object().substr(1).c_str());
+  std::fprintf(result_stream, "],\n\"recordings\":[%s]}\n", joined(recordings).c_str());
 }
 
 }  // namespace
