@@ -74,7 +74,7 @@ if part != 'threads'
     'oracles/calls/recorded_quotas.cc', 'oracles/models/quota_model.cc',
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, seeds_dep])
   sim_dep = declare_dependency(link_with: [sim_lib, explain_lib, sim_replay_lib],
-    dependencies: [sim_oracles_dep, member_dep, recorder_dep])
+    dependencies: [sim_oracles_dep, member_dep, recorder_dep, cli_dep])
   sim_crowd_lib = static_library('sim_crowd',
     'crowd/client.cc', 'crowd/judge.cc', 'crowd/plan.cc', 'crowd/requests.cc', 'crowd/run.cc', 'crowd/sockets.cc',
     dependencies: [sim_dep, seeds_dep])

@@ -15,7 +15,7 @@ if is_quick and get_option('optimization') == '2'
   test('core is pure', python, suite: 'tidy',
     args: [purity, files('purity_core.txt'), '--known', proto_lib, api_lib, sha256_lib,
       '--own', core_libs, storage_lib, backup_lib, archive_lib, recorder_lib, trace_reader_lib, build_id_lib,
-      peer_lib, login_lib, member_lib, sim_world_lib, sim_oracles_lib, sim_lib, sim_replay_lib, explain_lib])
+      peer_lib, login_lib, member_lib, sim_world_lib, sim_oracles_lib, sim_lib, sim_replay_lib, explain_lib, cli_lib])
   # The API runs in the simulator too, and nghttp2 with it.
   nghttp2_static = nghttp2_dep.get_variable(pkgconfig: 'libdir') / 'libnghttp2.a'
   if import('fs').exists(nghttp2_static)

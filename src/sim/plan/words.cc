@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "cli/values.h"
 #include "core/base/integer.h"
 #include "core/base/text.h"
 
@@ -68,24 +69,9 @@ std::optional<std::int64_t> parse_integer(std::string_view text) { return to_int
 std::optional<std::uint64_t> parse_count(std::string_view text) { return to_integer<std::uint64_t>(text); }
 
 std::optional<Duration> parse_duration(std::string_view text) {
-  std::size_t digits_after_point = 9;  // The number of digits of a nanosecond in this unit.
-  if (text.ends_with("ms")) {
-    digits_after_point = 6;
-  } else if (text.ends_with("us")) {
-    digits_after_point = 3;
-  } else if (!text.ends_with("s")) {
-    return std::nullopt;
-  }
-  text.remove_suffix(digits_after_point == 9 ? 1 : 2);
-  const std::size_t point = text.find('.');
-  std::string digits(text.substr(0, point));
-  std::string fraction(point == std::string_view::npos ? "" : text.substr(point + 1));
-  if (digits.empty() || fraction.size() > digits_after_point) return std::nullopt;
-  fraction.resize(digits_after_point, '0');
-  const auto nanoseconds = parse_count(digits + fraction);
-  constexpr std::uint64_t longest = 1'000'000'000'000'000'000;
-  if (!nanoseconds || *nanoseconds > longest) return std::nullopt;
-  return Duration::nanoseconds(static_cast<std::int64_t>(*nanoseconds));
+  const std::optional<Duration> duration = cli::parse_period(text);
+  // The sum of two must not overflow.
+  return duration <= Duration::seconds(1'000'000'000) ? duration : std::nullopt;
 }
 
 std::string duration_text(Duration duration) {

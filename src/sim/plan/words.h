@@ -20,7 +20,7 @@ std::string quoted_word(std::string_view word);
 
 std::optional<std::int64_t> parse_integer(std::string_view text);
 std::optional<std::uint64_t> parse_count(std::string_view text);
-/// "1.5s", "20ms", "7us"; zero is written as "0s".
+/// As in a flag: "1.5s", "20ms", "1m30s".
 std::optional<Duration> parse_duration(std::string_view text);
 /// Exact to the nanosecond. Uses the largest unit that needs no fraction, or else seconds with as many digits as
 /// necessary, such as "0.000020001s".
