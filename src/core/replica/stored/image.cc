@@ -148,8 +148,7 @@ Result<bool, std::string> Image::finish_some(std::uint64_t keys) {
   }
   // A member that joins may have stored the bump of a snapshot that it has not installed yet.
   if (applier->store().bump_revision() > compacted_) applier->store().restore_bump(Revision());
-  // A snapshot takes as many steps as in the released versions, whose traces show them.
-  const bool is_finished = source_ == Source::checkpoint && records_ != nullptr && !records_->has_leases();
+  const bool is_finished = records_ != nullptr && !records_->has_leases();
   records_.reset();
   if (is_finished) return true;
   lease::Lessor& lessor = applier->lessor();
