@@ -25,7 +25,7 @@ port::StorageResult<FileHead> head_of(const Filed& file) {
   return reader.value().damaged("its name does not match its head");
 }
 
-/// Version 0.4 prunes a series without its notes.
+/// A stored series may have notes whose entries and bases are pruned.
 void drop_leftover_notes(std::vector<Filed>& series) {
   std::optional<LogIndex> first;
   for (const Filed& file : series) {
@@ -164,7 +164,7 @@ std::vector<Span> History::spans() const {
     // A member writes a mark only after a base. The oldest base may have expired in a bucket before its entries.
     if (!span.restorable && started.contains(series_of(*file))) span.lacks_a_base = true;
   }
-  // Version 0.4 gave a base the time at which it was written.
+  // A stored base may have the time at which it was written, which is later than that of its state.
   for (Span& span : spans) {
     if (span.restorable) span.restorable->time = std::min(span.restorable->time, span.last.time);
   }

@@ -99,7 +99,7 @@ bool is_permission_disputed(const kv::Applier& state, const kv::Command& command
       [&](const kv::TxnRequest& txn) {
         return is_denied && !kv::is_read_only(txn) && passes_oldest_checks(state, command);
       },
-      // etcd checks the caller only for the lease's keys. Older releases do that for root too, with the auth revision.
+      // etcd checks the caller only for the lease's keys. An older etcd does that for root too, with the auth revision.
       [&](const kv::LeaseRevokeRequest& revoke) {
         const LeaseId lease(revoke.id);
         if (!state.lessor().first_key(lease, "").has_value()) return is_denied && state.lessor().exists(lease);

@@ -55,7 +55,7 @@ class Dialogue {
     /// Its watchers had responses queued at the anchor. Those precede their first_revision, and the rest of a message
     /// that had begun is not reported. This ends with the lines `resumed`.
     bool was_sending = false;
-    bool is_grpc = false;                         ///< Known only for a watch stream, from 0.8 on.
+    bool is_grpc = false;                         ///< Known only for a watch stream, and not in every trace.
     std::optional<TracePoint> answer_began = {};  ///< The turn of the first bytes of its answer.
 
     bool is_stream() const { return kv::kind(method) == kv::Kind::stream; }

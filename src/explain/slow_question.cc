@@ -12,7 +12,7 @@ namespace {
 struct StageNames {
   std::string_view name;   ///< As in `top` (core/host/port/waits.h).
   std::string_view cause;  ///< Follows its time in the text.
-  std::string_view field;  ///< Of the JSON, whose released fields divide the time in another way.
+  std::string_view field;  ///< Of the JSON, whose fields divide the time in another way.
 };
 /// In the order of SlowQuestion::Stage.
 constexpr StageNames stage_names[] = {{"queue", "", "apply"},

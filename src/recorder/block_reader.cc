@@ -18,12 +18,12 @@ std::size_t place_of(std::string_view name, std::string_view names) {
   return place;
 }
 
-/// Fields that had other names in released builds.
+/// Stored anchors may have another name for a field.
 std::string_view newer_name(std::string_view name) {
   return name == "ranges" ? "large_answers" : name == "waiting_" ? "queue_" : name == "initial_" ? "vote_" : name;
 }
 
-/// A part of the replica up to 0.9. StateVote asks for these hashes again.
+/// A part of the replica in stored anchors. StateVote asks for these hashes again.
 struct RetiredOutvoteCheck {
   std::map<MemberId, std::uint64_t> differing_;
   Instant marks_at_;
@@ -94,11 +94,11 @@ class BlockReader : public Decoder {
 
   void get(Use* use) {
     const std::uint64_t number = u64();
-    // Released builds had another event in the place of MemoryCharged. It began with 0 or 1.
+    // A stored trace may have another event in the place of MemoryCharged. That begins with 0 or 1.
     if (number < static_cast<std::uint64_t>(Use::connections) || number >= use_names.size()) fail();
     *use = static_cast<Use>(number);
   }
-  /// Released builds had fewer uses.
+  /// A stored anchor may have fewer uses.
   void get(Memory::Charges* charges) {
     const std::uint64_t count = u64();
     if (count > charges->size()) return fail();
@@ -168,7 +168,7 @@ class BlockReader : public Decoder {
     });
   }
 
-  /// Released builds had the fields of these classes in the hub or the replica itself.
+  /// A stored anchor may have the fields of these classes in the hub or the replica itself.
   template <typename T>
   void note_moved(T& part) {
     if constexpr (std::is_same_v<T, watch::Watchers> || std::is_same_v<T, watch::Surveys> ||

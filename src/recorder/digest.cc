@@ -82,7 +82,7 @@ struct Digest {
     u64(chunk->records_hash);
     for (std::size_t i = 0; i < chunk->parts.size(); i += 2) bytes(chunk->parts[i].view());
   }
-  /// Effects that 7a16fd9 lacks count only if there are some, so that its traces still have their digests.
+  /// These effects count only if there are some. So a new kind leaves the digests of stored traces as they are.
   void put(const std::vector<mvcc::Fetch>* fetches) {
     for (const mvcc::Fetch& fetch : *fetches) write_value(*this, fetch);
   }

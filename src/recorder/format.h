@@ -46,10 +46,10 @@ std::string build_text(std::string_view id);
 /// The bits of the number with which a caller begins.
 inline constexpr std::uint64_t caller_is_known = 1;
 inline constexpr std::uint64_t caller_has_other_address = 2;
-/// The bits above these are one more than the number of the connection. Released builds had no such number.
+/// The bits above these are one more than the number of the connection. 0: the trace lacks it.
 inline constexpr int caller_connection_shift = 2;
 
-/// In a turn, the flags of StreamOpened share one number. Versions before 0.8 had only the first.
+/// In a turn, the flags of StreamOpened share one number.
 inline constexpr std::uint64_t stream_requires_leader = 1;
 inline constexpr std::uint64_t stream_takes_bundles = 2;
 

@@ -43,7 +43,7 @@ port::StorageStatus Recorder::start() {
     using enum Reach::Records;
     number_ = file.number;
     // It is not known what the engine has erased since the last base, so the next base tries to serve them all.
-    // Another build's files get none, because 0.6 has left gigabytes of records for them.
+    // Another build's files get none, because they may need gigabytes of records.
     const bool needs_none = file.head.revision == Revision(1) || file.head.build != build_id();
     const Reach::Records records = needs_none || ring_.has_base(number_) ? saved
                                    : number_ < ring_.last_with_base()    ? erased

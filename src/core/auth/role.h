@@ -31,7 +31,7 @@ inline constexpr BytesView no_end("\0", 1);
 /// What a range permits if its first key is empty. Only etcd before 3.5.8 could grant one, and permits nothing by it.
 enum class EmptyStart : std::uint8_t {
   permits_nothing,
-  permits_range,  ///< Releases up to 0.6 apply entries so, and all members must come to the same result.
+  permits_range,  ///< For applying entries, whose verdicts must never change. Requests are refused before that.
 };
 
 class Role {

@@ -1,5 +1,5 @@
-// The three numbers that tell the data directories and the runs of one member apart. Files and peers of released
-// versions depend on their bits, so only these classes look at the bits.
+// The three numbers that tell the data directories and the runs of one member apart. Files and peers
+// depend on their bits, so only these classes look at the bits.
 #ifndef METASTORE_CORE_BASE_IDS_H_
 #define METASTORE_CORE_BASE_IDS_H_
 

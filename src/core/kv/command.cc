@@ -28,7 +28,7 @@ enum Field : std::uint32_t {
   state_hash_point = 2000,  ///< Only ours.
 };
 
-/// Former releases wrote this byte before a command of our own. etcd's tools fail on it.
+/// A stored command of our own may begin with this byte. It is only read, because etcd's tools fail on it.
 constexpr char own_mark = '\0';
 
 constexpr std::uint32_t baseline_field = 101;
@@ -86,7 +86,7 @@ Bytes encode(std::uint64_t id, Field field, const auth::Caller& caller, const Wr
 }
 
 /// A command of our own, beside an empty DowngradeInfoSet. etcd's tools and its applier see only that, and it changes
-/// nothing: no downgrade is under way. Our former releases skip its field, so this needs no command level.
+/// nothing: no downgrade is under way.
 template <typename WriteBody>
 Bytes encode_own(std::uint64_t id, Field field, const WriteBody& write_body) {
   return build_message([&](auto& out) {

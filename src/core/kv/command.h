@@ -51,8 +51,7 @@ struct LeaseCheckpoint {
 /// How a txn is judged when it is applied. Its entry says so, and keeps its verdict in every version.
 enum class TxnRule : std::uint8_t {
   bounded,  ///< By txn_bounds.h.
-  /// As in etcd. The entry has its id in the field ID, and none in its header. etcd reads it there, too. Our releases
-  /// before command level 3 find no id, so they stop rather than come to another verdict.
+  /// As in etcd. The entry has its id in the field ID, and none in its header. etcd reads it there, too.
   unbounded,
 };
 

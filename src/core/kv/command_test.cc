@@ -124,7 +124,7 @@ TEST_CASE("alarms can be encoded and decoded, a client's and a member's own") {
   CHECK(body.alarm == alarm);
 }
 
-TEST_CASE("a command of our own is a harmless one for etcd, and is also read as former releases wrote it") {
+TEST_CASE("a command of our own is a harmless one for etcd, and is also read after a zero byte") {
   const std::vector<lease::Remaining> leases = {{LeaseId(7), 300}, {LeaseId(1'000'000), 0}, {LeaseId(-2), 1}};
   const Bytes point = encode_state_hash_point(first_id);
   const Bytes checkpoint = encode_lease_checkpoint(first_id, leases);
@@ -177,7 +177,7 @@ TEST_CASE("damaged commands and unknown kinds are refused") {
   CHECK(!decode_command(std::string("\0state hash", 11)).has_value());
 }
 
-TEST_CASE("an unbounded txn has its id where etcd finds it, and a released version does not") {
+TEST_CASE("an unbounded txn has its id in the field ID, and not in its header") {
   constexpr std::uint64_t unbounded_id = (std::uint64_t{1} << 63) + 7;
   const Bytes bytes = encode_command(unbounded_id, Method::txn, "", {}, TxnRule::unbounded);
   CHECK(bytes.size() == command_size(Method::txn, 0));

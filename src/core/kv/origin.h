@@ -18,7 +18,7 @@ struct Origin {
   MemberId member;
   Incarnation incarnation;
   std::uint64_t sequence = 0;  ///< Increases with each proposal that this run forwards.
-  RunId run_id;                ///< 0 from versions before 0.4, which skip this field.
+  RunId run_id;                ///< 0 if a stored entry lacks it.
   bool operator==(const Origin&) const = default;
 };
 

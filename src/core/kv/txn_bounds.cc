@@ -84,7 +84,7 @@ void TxnBounds::add(const RangeRequest& request) {
     largest_bytes = std::max(largest_bytes, size);
   };
   const auto fetch = [&](mvcc::Record record) {
-    // Releases up to 0.6 omit the lease here, and the verdict on an entry must stay theirs.
+    // The response has the lease. These bounds leave it out, and a verdict must never change.
     const bool omits_lease = request.keys_only && request.sort_target != SortTarget::value;
     if (passes(request, record))
       add(record_field_size(proto::RangeResponse::kvs, record,

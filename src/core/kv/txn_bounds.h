@@ -1,6 +1,6 @@
-// The bounds that the released versions 655dd7b and 7a16fd9 put on a txn when they apply it. A log entry keeps its
-// verdict for ever, so they still hold for each entry that does not say otherwise (TxnRule in command.h). Nothing here
-// may change.
+// The bounds within which a txn is applied, unless its entry is marked as unbounded (TxnRule in command.h). A member
+// marks each txn that they could refuse. But a stored entry may lack the mark, and keeps its verdict for ever, so
+// nothing here may change.
 #ifndef METASTORE_CORE_KV_TXN_BOUNDS_H_
 #define METASTORE_CORE_KV_TXN_BOUNDS_H_
 

@@ -1,4 +1,4 @@
-// The bounds of the released versions on a transaction: what is refused, that a refusal changes nothing, and that all
+// The bounds on a transaction without the mark: what is refused, that a refusal changes nothing, and that all
 // members agree.
 #include <doctest/doctest.h>
 

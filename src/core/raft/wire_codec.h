@@ -1,5 +1,5 @@
-// Where messages between members and rows of the engine differ from the plain encoding of their fields. Members of
-// released versions read these bytes. The reader also refuses values that no correct member sends.
+// Where messages between members and rows of the engine differ from the plain encoding of their fields. Peers and
+// stored rows fix these bytes. The reader also refuses values that no correct member sends.
 #ifndef METASTORE_CORE_RAFT_WIRE_CODEC_H_
 #define METASTORE_CORE_RAFT_WIRE_CODEC_H_
 

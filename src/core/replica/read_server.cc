@@ -120,7 +120,7 @@ void ReadServer::serve(Instant now, const kv::Request& request, const Asker& ask
       return reply(hash_response(state_.header(), state_.store().current_revision(), state_.hash()));
     case kv::Method::downgrade:
       if (state_.cluster_version.empty()) return calls_.refuse(id, ErrorCode::cluster_version_unavailable, effects);
-      // A downgrade is refused, because no earlier release can read this one's data.
+      // A downgrade is refused, because it asks for the format of an earlier etcd.
       if (const auto& asked = get_as<kv::DowngradeRequest>(request.body());
           asked.action != kv::DowngradeAction::cancel) {
         // Clients compare etcd's texts, so only a refusal that etcd would not give has our advice.

@@ -60,7 +60,7 @@ Response LargeEvents::read(const mvcc::Store& store, std::uint64_t bytes_max) {
   const Events events = next_events(store, bytes_max);
   Response part{stream_, 0, {}};
   if (bytes_left_ == 0) {
-    // The trace of an earlier version has no texts.
+    // The anchor of a stored trace may lack the texts.
     if (next_fragment_ < texts_.size()) part.events_text_bytes = texts_[next_fragment_];
     bytes_left_ = fragments_[next_fragment_++];
     part.parts.push_back(

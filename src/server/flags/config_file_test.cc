@@ -95,7 +95,7 @@ TEST_CASE("a mistake in a configuration file is named with its line") {
   }
 }
 
-TEST_CASE("a configuration file has numbers as YAML writes them, and keys of former releases") {
+TEST_CASE("a configuration file has numbers as YAML writes them, and former keys of etcd") {
   const auto flags = from_file(
       "name: 1e3\nquota-backend-bytes: 8.589934592e+09\nsnapshot-count: 20_000\n"
       "experimental-watch-progress-notify-interval: 5000000000\nexperimental-initial-corrupt-check: yes\n");

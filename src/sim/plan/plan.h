@@ -89,7 +89,7 @@ struct MessageFaultRates {
   std::uint32_t repeated_permille = 0;
   std::uint32_t late_permille = 0;  ///< Late by up to `late_max`, as are repeated messages.
   Duration late_max;
-  bool loses_reminders = false;  ///< As under a leader of version 0.3, which sends none.
+  bool loses_reminders = false;  ///< Each LogReminder is lost.
 };
 
 /// Faults of messages between members, and of the network between them.

@@ -92,7 +92,7 @@ void visit_cluster_and_clients(AnyPlan& plan, Field&& field) {
   field("rollbacks", "members that go back to an older copy of their data", plan.rollbacks);
   field("disk_losses", "disks that are wiped or damaged; needs `auto_rejoin`", plan.disk_losses);
   field("clones", "second processes on a copy of a member's data", plan.clones);
-  field("loses_reminders", "leaders send no reminders, like version 0.3", plan.peers.messages.loses_reminders);
+  field("loses_reminders", "the reminders of leaders are lost", plan.peers.messages.loses_reminders);
   field("writes_on", "after the faults, writes continue until no member lags", plan.writes_on);
   field("reads_during_install", "a member that installs a snapshot gets reads of values on disk",
         plan.reads_during_install);

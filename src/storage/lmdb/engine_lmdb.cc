@@ -34,8 +34,8 @@ using port::StorageStatus;
 namespace {
 
 constexpr std::string_view file_before = "member/db/next.tmp";
-/// The row of put_bump() is an empty file with this name and the revision. Releases up to 0.3 would refuse the row.
-/// They leave the file alone, also when they replace the checkpoint. A cluster's bump never changes.
+/// The row of put_bump() is an empty file with this name and the revision. It stays when the checkpoint is
+/// replaced. A cluster's bump never changes.
 constexpr std::string_view bump_prefix = "bump-";
 
 constexpr std::uint64_t map_bytes_min = 1 << 20;

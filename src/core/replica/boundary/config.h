@@ -48,7 +48,7 @@ struct Config {
   /// Rises with each start of this member and is durable before the replica exists. It repeats if the data
   /// directory goes back in time.
   Incarnation incarnation;
-  /// Drawn at each start, and only compared for equality (law 6). 0 in traces of versions before 0.4.
+  /// Drawn at each start, and only compared for equality (law 6). 0 if a stored trace lacks it.
   RunId run_id;
   /// Drawn when the data directory is made, and published with the name. Peers refuse a member whose data id has
   /// changed, because it has lost its data (decisions: Data id).
@@ -94,7 +94,7 @@ struct Config {
   /// Where this run's counters begin. It differs between runs with one incarnation, so an answer to one of them fits no
   /// question of another (law 6).
   std::uint64_t counter_base() const { return run_id.counter_base(); }
-  /// The same for ids that peers of versions before 0.4 expect to rise across restarts.
+  /// The same for ids that also rise across restarts.
   std::uint64_t id_base() const { return incarnation.id_base() + counter_base(); }
   /// How long a request may wait for consensus: 5 s and two election timeouts, as in etcd (etcd: Every call).
   Duration request_timeout() const { return Duration::seconds(5) + election_timeout * 2; }

@@ -1,4 +1,4 @@
-// The messages between members: Raft's and the replica's own. Members of every released version read them, so each
+// The messages between members: Raft's and the replica's own. Members of the previous release read them, so each
 // message keeps its number and its bytes.
 #ifndef METASTORE_CORE_REPLICA_BOUNDARY_PEER_MESSAGES_H_
 #define METASTORE_CORE_REPLICA_BOUNDARY_PEER_MESSAGES_H_

@@ -16,7 +16,7 @@ class StateBaseline {
  public:
   explicit StateBaseline(ReplicaState& state) : state_(state) {}
 
-  /// A hash at index 0 asks for a baseline. Former releases ignore it.
+  /// A hash at index 0 asks for a baseline.
   static bool is_request(const StateHash& hash) { return hash.index == LogIndex(); }
   void on_request() { is_wanted_ = true; }
   /// Asks for a baseline, or proposes one. It needs no timer, since heartbeats wake a member that has a leader.

@@ -118,7 +118,7 @@ Status<RowError> Image::take_member(BytesView key, BytesView value) {
   member.peer_urls = texts();
   member.client_urls = texts();
   member.is_learner = in.boolean();
-  // Members that the first version wrote have neither a data id nor a version.
+  // A stored row may end before the data id or the version.
   if (!in.at_end()) member.data_id = in.tagged<DataId>();
   if (!in.at_end()) member.version = in.bytes();
   if (!id.has_value() || !in.ok() || !in.at_end()) return refusal("members", key, "cannot be read");

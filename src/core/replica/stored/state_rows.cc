@@ -217,7 +217,7 @@ std::optional<LeaseRow> decode_lease_row(BytesView key, BytesView value) {
   const std::optional<std::uint64_t> id = decode_number(key);
   Decoder in(value);
   const std::int64_t ttl_seconds = in.i64();
-  // Leases that the first version wrote have no remaining time.
+  // A stored row may end before the remaining time.
   const std::int64_t remaining_seconds = in.at_end() ? 0 : in.i64();
   if (!id || !in.ok() || !in.at_end()) return std::nullopt;
   return LeaseRow{LeaseId(static_cast<std::int64_t>(*id)), ttl_seconds, remaining_seconds};
@@ -235,7 +235,7 @@ void put_members(RowWriter& rows, const Members& members) {
     replacement && replacement->former == id ? put_member(rows, id, replacement->successor)
                                              : rows.put(Table::members, NumberKey(id.value()).view(), "\1");
   }
-  // No member has the id 0, and former releases can read this row.
+  // No member has the id 0, so its removal stands for "no baseline yet".
   if (members.is_provisional()) rows.put(Table::members, NumberKey(0).view(), "\1");
 }
 

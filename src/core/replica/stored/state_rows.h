@@ -121,8 +121,8 @@ std::optional<LeaseRow> decode_lease_row(BytesView key, BytesView value);
 /// These write one kind of row each.
 void put_applied(RowWriter& rows, const raft::Mark& applied);
 void put_revisions(RowWriter& rows, const mvcc::Store& store);
-/// Writes Store::bump_revision(), if there is one. Releases up to 0.3 refuse unknown rows. So this is a row `revisions`
-/// with an impossible compaction, and put_revisions() must follow: for those releases, it replaces this row.
+/// Writes Store::bump_revision(), if there is one. Its form is a row `revisions` with an impossible compaction.
+/// put_revisions() must follow.
 void put_bump(RowWriter& rows, Revision bump);
 void put_cluster_version(RowWriter& rows, std::string_view cluster_version);
 void put_record(RowWriter& rows, mvcc::Record record);
