@@ -27,7 +27,8 @@ seeds_repeated=12
 seeds_sanitized=8
 seeds_fresh=300
 seeds_of_three=30
-releases=(655dd7b 7a16fd9 f565f3b 5bf2ccc 1067928 cc935b4 98d261a f73b91f a88646c)
+# Members and packages of this release must work beside those of this tree.
+previous_release=a88646c previous_version=0.9.0
 simulator=src/sim/metastore-sim
 # A higher JOBS starts more compilers, but no more tests. Beyond four, the longest test decides the time of a suite.
 test_jobs=$(smaller "$(smaller "$JOBS" 4)" "$(usable_jobs /)")
@@ -280,34 +281,16 @@ compile_release() {  # COMMIT TARGET...
   compile "released/$1/build" "${@:2}"
 }
 
-# Three members of a release become this version, one after the other and under load. Each release must be built first,
-# so they take turns, as the mutants do. METASTORE_RELEASES=all takes all.
+# Three members of the previous release become this version under load, one after the other, and go back on the way.
 stage_upgrade() {
-  local release tree turn chosen=("${releases[@]}")
+  local older=(--older "build/released/$previous_release/build/src/metastore")
   require etcdctl git
-  build_for gcc 'leader kills' 'large answers'
-  turn=$(first_seed)
-  [[ ${METASTORE_RELEASES:-} == all ]] || chosen=("${releases[turn % ${#releases[@]}]}")
-  for release in "${chosen[@]}"; do
-    if ! git cat-file -e "$release^{commit}"; then
-      echo "SKIPPED upgrade from $release: this clone does not have that commit"
-      continue
-    fi
-    tree=build/released/$release
-    compile_release "$release" src/metastore
-    check "upgrade from $release" tests/run.py tests/integration/leader_kills_test.py \
-      --older "$tree/build/src/metastore" --release "$release"
-    if ! is_among "$release" 655dd7b 7a16fd9 f565f3b; then
-      check "the archive beside $release" tests/run.py tests/integration/recovery/mixed_archive_test.py \
-        --older "$tree/build/src/metastore"
-      check "replacements beside $release" tests/run.py tests/integration/recovery/mixed_rejoin_test.py \
-        --older "$tree/build/src/metastore"
-    fi
-    # Later releases put no bounds on a transaction.
-    [[ $release == 655dd7b || $release == 7a16fd9 ]] || continue
-    check "large transactions beside $release" /usr/bin/python3 tests/run.py tests/integration/large_answers_test.py \
-      --older "$tree/build/src/metastore" ThreeMembers
-  done
+  git cat-file -e "$previous_release^{commit}" || skip_stage "this clone does not have the commit $previous_release"
+  build_for gcc 'leader kills'
+  compile_release $previous_release src/metastore
+  check 'a rolling upgrade' tests/run.py tests/integration/leader_kills_test.py "${older[@]}"
+  check 'the archive in an upgrade' tests/run.py tests/integration/recovery/mixed_archive_test.py "${older[@]}"
+  check 'replacements in an upgrade' tests/run.py tests/integration/recovery/mixed_rejoin_test.py "${older[@]}"
 }
 
 # They wait for timeouts and elections most of the time.
@@ -381,12 +364,12 @@ prepare_guest() {
 }
 
 stage_guest() {
-  local old=build/guest/metastore_0.5.0_amd64.deb tree=build/released/1067928 version
+  local old=build/guest/metastore_${previous_version}_amd64.deb tree=build/released/$previous_release version
   export DPKG_DEB_COMPRESSOR_TYPE=none
   prepare_guest
   if [[ ! -f $old ]]; then
-    compile_release 1067928 shipped
-    $tree/packaging/debian_package $tree/build build/guest 0.5.0
+    compile_release $previous_release shipped
+    $tree/packaging/debian_package $tree/build build/guest $previous_version
   fi
   cp $old build/guest/files
   for version in 1 2; do packaging/debian_package build/gcc build/guest/files $version; done

@@ -179,7 +179,7 @@ class Packaging(unittest.TestCase):
             if version == "1.0":
                 self.assertIn("\nMETASTORE_AUTO_DISARM_NOSPACE=true\n", self.read("root/etc/default/metastore"))
                 self.write("root/etc/default/metastore", "ETCD_NAME=mine\n")
-                # The package of 0.5 may have written this file. With it, systemd would move the data.
+                # An earlier package may have left this file. With it, systemd would move the data.
                 drop_in.parent.mkdir()
                 drop_in.write_text("[Service]\nStateDirectory=\nStateDirectory=metastore\n", encoding="utf-8")
         self.assertFalse(drop_in.exists())
