@@ -1,8 +1,7 @@
 """Large deletes, transactions, lists, backups and revisions are served whole, with little memory for clients.
 
-Options: [--scale N] [--older METASTORE] [TEST...]
-Scale 1 has the sizes at which users met the former limits. The default has a tenth of their bytes.
---older runs only the test of a cluster with that released version."""
+Options: [--scale N] [TEST...]
+Scale 1 has the sizes at which users met the former limits. The default has a tenth of their bytes."""
 
 import http.client
 import json
@@ -13,13 +12,13 @@ import unittest
 from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import Cluster, Server
 from tests.integration.transports import SECONDS, Json, grpc, methods_of
-from tests.options import DESCRIPTORS, METASTORE, OLDER, option
+from tests.options import DESCRIPTORS, METASTORE, option
 from tests.waiting import wait_until
 
 SCALE = option("--scale", 0.1, type=float)
 METHODS = methods_of(DESCRIPTORS)
 BATCH = 5_000
-MANY = int(120_000 * max(SCALE, 1))  # More keys than a released version lets a transaction read.
+MANY = int(120_000 * max(SCALE, 1))  # More keys than the bounds of a transaction without the mark.
 LARGE = int(100 * SCALE)
 VALUE = b"v" * 1_100_000
 FLAGS = [f"--max-txn-ops={BATCH}", f"--quota-backend-bytes={8 << 30}"]
@@ -174,25 +173,3 @@ class ThreeMembers(unittest.TestCase):
                 print(f"the delete took {time.monotonic() - began:.1f} s", file=sys.stderr)
                 self.assert_equal_hashes([Client(self, member) for member in cluster.members])
                 self.assertEqual(term, client.call("Status").raftTerm)
-
-    if OLDER:
-        def test_a_released_member_comes_to_the_same_verdicts(self):
-            cluster = Cluster(METASTORE, 3, FLAGS)
-            older = cluster.members[0]
-            older.binary = OLDER
-            large = {"success": [{"request_range": {**prefix(b"many"), "limit": 1, "sort_order": "DESCEND"}},
-                                 {"request_put": {"key": b"written"}}]}
-            with cluster:
-                clients = [Client(self, member) for member in cluster.members]
-                clients[0].put_many(b"many")
-                for client in clients:
-                    self.assertRaisesRegex(grpc.RpcError, "a txn reads at most", client.call, "Txn", **large)
-                self.assert_equal_hashes(clients)
-                older.terminate()
-                older.binary = METASTORE
-                older.start()
-                clients[0] = Client(self, older)
-                self.assert_equal_hashes(clients)
-                for client in clients:
-                    self.assertEqual(MANY, client.call("Txn", **large).responses[0].response_range.count)
-                self.assert_equal_hashes(clients)

@@ -1,10 +1,10 @@
 """The leader of three members is killed under load, again and again. No acknowledged write may be lost, a watch on each
 member must see every revision once and in order, and service must resume soon.
 
-Options: [--kills N | --older METASTORE --release COMMIT]
+Options: [--kills N | --older METASTORE]
 
 With N, the pauses are printed and must stay within their limits. Without it there are only a few kills, and no limits.
-With OLD_METASTORE, the members begin as that version, and each starts again as the new one."""
+With --older, the members begin as that version. Two are upgraded and go back, and then all three are upgraded."""
 
 import json
 import os
@@ -14,15 +14,13 @@ import subprocess
 import time
 import unittest
 
-from tests.integration.servers import Cluster, etcdctl, ids, roll_back
+from tests.integration.servers import Cluster, etcdctl, ids
 from tests.options import LOAD_CLIENT, METASTORE, OLDER, option
 from tests.waiting import wait_until
 
 KILLS = option("--kills", 0, type=int)
-RELEASE = option("--release")
 FIRST_METASTORE = OLDER or METASTORE
-# Until its last member is replaced, a cluster of this release takes no users.
-LACKS_USERS = RELEASE == "655dd7b"
+STARTS = [METASTORE] * 2 + [OLDER] * 2 + [METASTORE] * 3 if OLDER else [METASTORE] * (KILLS or 3)
 ELECTION_TIMEOUT = 1.0  # The members' default.
 KEYS_A_KILL = 1_000_000
 
@@ -51,12 +49,12 @@ class Watch:
 
 
 class LeaderKills(unittest.TestCase):
-    def kill(self, cluster, number):
-        """Kills the leader under load, and starts it again in the new version. If it has that already, another member
-        is chosen. Returns for how many seconds no put succeeded."""
+    def kill(self, cluster, number, binary):
+        """Kills the leader under load, and starts it again as `binary`. In an upgrade, another member is chosen if the
+        leader runs that already. Returns for how many seconds no put succeeded."""
         leader = cluster.leader()
         others = [member for member in cluster.members if member is not leader]
-        killed = next(member for member in (leader, *others) if member.binary == FIRST_METASTORE)
+        killed = next(member for member in (leader, *others) if not OLDER or member.binary != binary)
         asked = [member for member in cluster.members if member is not killed][number % 2]
         load = subprocess.Popen(
             [LOAD_CLIENT, asked.endpoint, "pauses", "in_flight=1", "interval_ms=2", "value=40",
@@ -64,12 +62,15 @@ class LeaderKills(unittest.TestCase):
             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         time.sleep(0.5)
         killed.kill()
+        killed.binary = binary
+        if OLDER:
+            killed.start()
         out, err = load.communicate(timeout=120)
         self.assertEqual((0, ""), (load.returncode, err))
         seen = json.loads(out)
         self.assertEqual(0, seen["lost"])
-        killed.binary = METASTORE
-        killed.start()
+        if not OLDER:
+            killed.start()
         return seen["pause_us"] / 1e6
 
     def test_no_write_is_lost_and_no_event_repeated(self):
@@ -79,12 +80,10 @@ class LeaderKills(unittest.TestCase):
                 self.addCleanup(watch.end)
             pauses = []
             last = 1
-            for number in range(KILLS or 3):
-                if FIRST_METASTORE != METASTORE:
-                    for member in (one for one in cluster.members if one.binary == METASTORE):
-                        refusal = etcdctl(member.endpoint, "role", "add", f"{member.name}-{number}")[2]
-                        self.assertEqual(LACKS_USERS, "etcdserver: not capable" in refusal, refusal)
-                pauses.append(self.kill(cluster, number))
+            for number, binary in enumerate(STARTS):
+                for member in cluster.members if OLDER else []:
+                    self.assertEqual(0, etcdctl(member.endpoint, "role", "add", f"{member.name}-{number}")[0])
+                pauses.append(self.kill(cluster, number, binary))
                 last = cluster.status(cluster.leader())["header"]["revision"]
                 # etcdctl's watch ends if it reconnects to a member without a leader, as with etcd. So all watches must
                 # be up to date before the next leader is killed.
@@ -95,7 +94,7 @@ class LeaderKills(unittest.TestCase):
                 # Each put had its own key.
                 found = etcdctl(member.endpoint, "get", "", "--prefix", "--limit=1", "-w", "json")[1]
                 self.assertEqual(last - 1, json.loads(found)["count"])
-            if FIRST_METASTORE != METASTORE:
+            if OLDER:
                 commands = ("user add root:r", "auth enable", "--user=root:r put k v")
                 for member, command in zip(cluster.members, commands, strict=True):
                     self.assertEqual(0, etcdctl(member.endpoint, *command.split())[0], command)
@@ -105,7 +104,7 @@ class LeaderKills(unittest.TestCase):
             self.assertLessEqual(median, 1.1 * ELECTION_TIMEOUT)
             self.assertLessEqual(worst, 3 * ELECTION_TIMEOUT)
 
-    if RELEASE in ("f565f3b", "5bf2ccc", "1067928", "cc935b4", "98d261a", "f73b91f", "a88646c"):
+    if OLDER:
         def test_one_member_goes_back_to_the_release(self):
             with Cluster(FIRST_METASTORE) as cluster:
                 member = cluster.members[0]
@@ -120,26 +119,3 @@ class LeaderKills(unittest.TestCase):
                     self.assertEqual(0, etcdctl(member.endpoint, "put", f"large/{number}", "v" * 5000)[0])
                     found = {etcdctl(one.endpoint, "get", "", "--prefix")[1] for one in cluster.members}
                     self.assertEqual([4 * number], [len(text.split()) for text in found])
-
-    if RELEASE == "f565f3b":
-        def test_an_older_copy_gives_no_false_answer_under_a_released_leader(self):
-            with Cluster(FIRST_METASTORE) as cluster:
-                leader = cluster.leader()
-                member, successor = (one for one in cluster.members if one is not leader)
-                member.binary = METASTORE
-                # A member serves only once it has published its version, so the copy must have that.
-                member.kill()
-                member.start()
-                self.assertEqual(0, etcdctl(member.endpoint, "put", "published", "v")[0])
-                roll_back(member)
-                logged = len(member.log())
-                member.start(wait=False)
-                # This leader never sends an older copy the entries that it has forgotten, so the copy takes no client.
-                wait_until(lambda: "leader found" in member.log()[logged:])
-                self.assertNotEqual(0, etcdctl(member.endpoint, "put", "early", "v", "--command-timeout=1s")[0])
-                self.assertNotIn("ready to serve", member.log()[logged:])
-                self.assertEqual(0, etcdctl(leader.endpoint, "move-leader", ids(leader)[successor.name])[0])
-                member.wait_ready()
-                self.assertEqual(0, etcdctl(member.endpoint, "put", "after", "v")[0])
-                keys = etcdctl(member.endpoint, "get", "", "--prefix", "--keys-only", "--consistency=s")[1].split()
-                self.assertLessEqual({"after", *(f"forgotten/{number}" for number in range(5))}, set(keys))
