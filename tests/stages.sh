@@ -395,9 +395,9 @@ stage_cluster() {
   require go etcdctl
   need_packages qemu-system-x86 mmdebstrap e2fsprogs iproute2
   build gcc src/metastore
-  compile_release cc935b4 src/metastore
+  compile_release $previous_release src/metastore
   VM=$PWD/build/guest check 'the chart in a cluster' tests/run.py tests/systems/cluster_test.py \
-    --older build/released/cc935b4/build/src/metastore
+    --older build/released/$previous_release/build/src/metastore
 }
 
 command_systems() {

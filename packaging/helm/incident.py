@@ -4,7 +4,6 @@
 Each command runs once, in a Job that has a member's image, user and volumes. Files travel through `kubectl exec`."""
 
 import argparse
-import base64
 import contextlib
 import hashlib
 import json
@@ -180,20 +179,12 @@ class Release:
 
     def login(self) -> list[Object]:
         """The variables with which a command logs in as the chart's root, unless it names a user itself."""
-        volumes = {one["name"]: one for one in self.spec["template"]["spec"].get("volumes", [])}
+        volumes = {one["name"] for one in self.spec["template"]["spec"].get("volumes", [])}
         if self.options.run is not run or "root-password" not in volumes or any(
                 word.startswith("--user") for word in self.options.words):
             return []
-        secret = volumes["root-password"]["secret"]
-        user = {"name": "ETCDCTL_USER", "value": "root"}
-        source = {"name": secret["secretName"], "key": secret["items"][0]["key"]}
-        # A variable cannot hold UTF-16, and images before 0.9 cannot read the file. The operator may not see secrets.
-        with contextlib.suppress(Failure):
-            found = self.kubectl("get", "secret", source["name"], "--output=json", stderr=subprocess.DEVNULL)
-            if 0 in base64.b64decode(json.loads(found)["data"].get(source["key"], "")):
-                path = self.flag("initial-root-password-file", self.options.pod)
-                return [user, {"name": "ETCDCTL_PASSWORD_FILE", "value": path}]
-        return [user, {"name": "ETCDCTL_PASSWORD", "valueFrom": {"secretKeyRef": source}}]
+        path = self.flag("initial-root-password-file", self.options.pod)
+        return [{"name": "ETCDCTL_USER", "value": "root"}, {"name": "ETCDCTL_PASSWORD_FILE", "value": path}]
 
     def credentials(self) -> list[str]:
         """The variables of etcdctl whose files a Job gets."""
@@ -216,12 +207,7 @@ class Release:
             labels = json.loads(created)["spec"]["selector"]["matchLabels"]
             self.wait(f"the Job {name} to start", lambda: any(
                 pod["status"]["phase"] != "Pending" for pod in self.pods(labels).values()))
-            container = Container(self, min(self.pods(labels)))
-            try:
-                container.names(SCRATCH)
-            except Failure as failure:
-                raise Failure(f"{failure}. If the image is older than version 0.5, give --image") from None
-            yield container
+            yield Container(self, min(self.pods(labels)))
         finally:
             self.kubectl("delete", f"job/{name}", "--cascade=foreground", f"--timeout={self.options.timeout}s")
 

@@ -532,12 +532,12 @@ class Chart(unittest.TestCase):
         self.check_whole(3)
 
     def released_chart(self):
-        if self.attempt("git", "-C", ROOT, "archive", "-o", self.folder / "chart.tar", "5bf2ccc:packaging/helm")[0]:
-            self.skipTest("this clone does not have the commit 5bf2ccc")
+        if self.attempt("git", "-C", ROOT, "archive", "-o", self.folder / "chart.tar", "a88646c:packaging/helm")[0]:
+            self.skipTest("this clone does not have the commit a88646c")
         self.output("tar", "xf", "chart.tar")
         return self.folder / "metastore"
 
-    def test_a_release_of_the_first_chart_upgrades_and_gets_an_archive(self):
+    def test_a_release_of_the_previous_chart_upgrades_and_gets_an_archive(self):
         values = ("global.imageRegistry=elsewhere", "global.storageClass=other")
         self.begin(*values, chart=self.released_chart())
 
@@ -545,10 +545,6 @@ class Chart(unittest.TestCase):
             return (api("GET", self.set_path)["spec"], self.members(),
                     self.kubectl("get sts,svc,cm,pdb,pvc -o custom-columns=:metadata.name,:metadata.uid"))
         expected = state()
-        container = expected[0]["template"]["spec"]["containers"][0]
-        container["args"].remove("--memory-limit=1Gi")
-        container["readinessProbe"]["httpGet"]["path"] += "?include=peers"
-        container["lifecycle"] = {"preStop": {"exec": {"command": [ENTRYPOINT, "pod", "sleep", "5"]}}}
         for flags in ("--reuse-values",), values:
             notes = self.install(*flags)
             self.assertIn("global.imageRegistry is ignored. This chart uses image.repository", notes)
@@ -566,14 +562,6 @@ class Chart(unittest.TestCase):
         self.check_whole(3)
         self.install("archive.enabled=true")
         self.assertEqual(expected[1], self.members())
-
-    def test_a_release_of_the_first_chart_can_change_while_its_members_are_down(self):
-        DOWN.update(f"metastore-{ordinal}" for ordinal in range(3))
-        self.install(chart=self.released_chart())
-        self.check_refusal("only 0 of 3 members are ready")
-        self.kubectl(re.search(r"restarts nothing: kubectl (.*)", self.helm("updateStrategy=OnDelete")[1])[1])
-        self.install("updateStrategy=OnDelete")
-        self.install("updateStrategy=OnDelete", "memory=2Gi")
 
     def test_a_backup_and_a_point_in_time_are_restored(self):
         self.begin("archive.enabled=true", "openShift=true")

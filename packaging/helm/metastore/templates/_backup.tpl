@@ -9,12 +9,6 @@
 {{- $backup := .Values.backup -}}
 {{- $member := (include "metastore.pod" . | fromYaml).spec -}}
 {{- $root := .Values.rootPassword | default dict -}}
-{{- /* A variable cannot hold UTF-16. Only such a secret is mounted, because images before 0.9 cannot read the file. */ -}}
-{{- $isWide := false -}}
-{{- with $root.secretName -}}
-{{- $word := dig "data" ($root.key | default "password") "" (lookup "v1" "Secret" $.Release.Namespace .) | b64dec -}}
-{{- $isWide = contains "\x00" $word -}}
-{{- end -}}
 {{- $tls := and .Values.tls.client.secretName ($backup.tlsSecretName | default .Values.tls.client.secretName) -}}
 {{- $endpoints := list -}}
 {{- range until (int .Values.replicas) -}}
@@ -54,23 +48,17 @@ spec:
         - --key=/etc/metastore/client/tls.key
         {{- end }}
         {{- end }}
-      {{- with $root.secretName }}
+      {{- if $root.secretName }}
       env:
         - {name: ETCDCTL_USER, value: root}
-        {{- if $isWide }}
         - {name: ETCDCTL_PASSWORD_FILE, value: /etc/metastore/root/password}
-        {{- else }}
-        - name: ETCDCTL_PASSWORD
-          valueFrom:
-            secretKeyRef: {name: {{ quote . }}, key: {{ $root.key | default "password" | quote }}}
-        {{- end }}
       {{- end }}
       resources:
         requests: {cpu: 10m, memory: 32Mi}
         limits: {memory: {{ .Values.memory }}}
       volumeMounts:
         - {name: backups, mountPath: /backups}
-        {{- if $isWide }}
+        {{- if $root.secretName }}
         - {name: root-password, mountPath: /etc/metastore/root, readOnly: true}
         {{- end }}
         {{- if $tls }}
@@ -80,7 +68,7 @@ spec:
     - name: backups
       persistentVolumeClaim: {claimName: {{ $name }}-backups}
     {{- range $member.volumes }}
-    {{- if and $isWide (eq .name "root-password") }}
+    {{- if eq .name "root-password" }}
     - {{ toJson . }}
     {{- end }}
     {{- end }}

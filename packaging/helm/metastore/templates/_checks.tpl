@@ -60,15 +60,6 @@
   {{- fail "Kubernetes cannot change the volumes of a StatefulSet; to change archive.enabled, see \"Add the archive to a release\" in docs/reference/helm.md" -}}
 {{- end -}}
 
-{{- /* Charts before 0.4.0 left fields of rollingUpdate to Kubernetes. A server-side apply cannot remove them for OnDelete. */ -}}
-{{- $liveHash := dig "metadata" "annotations" "metastore/pod-template-hash" "" $set -}}
-{{- $rolling := dig "spec" "updateStrategy" "rollingUpdate" dict $set -}}
-{{- $isOlder := regexMatch `-0\.[1-3]\.0$` (dig "metadata" "labels" "helm.sh/chart" "" $set) -}}
-{{- $hasDefault := and $isOlder $rolling.maxUnavailable (not (hasPrefix "v3" .Capabilities.HelmVersion.Version)) -}}
-{{- if and (eq (toString .Values.updateStrategy) "OnDelete") $rolling (or (not $liveHash) $hasDefault) -}}
-  {{- fail (printf `OnDelete needs this command first, which restarts nothing: kubectl patch statefulset %s -n %s -p '{"spec":{"updateStrategy":{"rollingUpdate":null}}}'` $name .Release.Namespace) -}}
-{{- end -}}
-
 {{- /* With Parallel, a rolling update deletes the highest pod even while a lower one is down. */ -}}
 {{- if ne (toString .Values.updateStrategy) "OnDelete" -}}
   {{- $remedy := "set updateStrategy=OnDelete and delete the pods yourself; see \"Upgrade\" in docs/reference/helm.md" -}}
@@ -77,7 +68,7 @@
   {{- end -}}
   {{- $ready := dig "status" "readyReplicas" 0 $set | int -}}
   {{- if and (dig "spec" "replicas" 0 $set) (lt $ready $live) -}}
-    {{- $hasOtherHash := ne $liveHash (include "metastore.podHash" .) -}}
+    {{- $hasOtherHash := ne (dig "metadata" "annotations" "metastore/pod-template-hash" "" $set) (include "metastore.podHash" .) -}}
     {{- /* `kubectl set image` leaves the hash as it is. */ -}}
     {{- $hasOtherImage := ne (first $set.spec.template.spec.containers).image (printf "%s:%s" .Values.image.repository .Values.image.tag) -}}
     {{- $resumes := and (eq $set.spec.updateStrategy.type "OnDelete") (lt (dig "status" "updatedReplicas" 0 $set | int) $live) -}}
