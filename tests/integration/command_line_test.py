@@ -1,4 +1,4 @@
-"""The command lines of both programs: those of release 0.4, the examples of the help, JSON, mistakes and completion."""
+"""The command lines of both programs: those of release 0.9, the examples of the help, JSON, mistakes and completion."""
 
 import doctest
 import json
@@ -78,7 +78,7 @@ class Released(Shell):
         done = self.shell(line, None, subprocess.STDOUT)
         return done.stdout + (f"[status {done.returncode}]\n" if done.returncode else "")
 
-    def test_the_command_lines_of_release_0_4_behave_as_before(self):
+    def test_the_command_lines_of_release_0_9_behave_as_before(self):
         self.make_data()
         text = (Path(__file__).parent / "released/command_lines.txt").read_text(encoding="utf-8")
         for block in re.split(r"(?m)^\$ ", re.sub(r"(?m)^#.*\n|\\\n", "", text))[1:]:
