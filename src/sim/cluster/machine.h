@@ -143,6 +143,8 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   Instant calm_down();
 
   /// The state of its member for the service oracle, without `speaks_to`. Requires: !is_down().
+  /// The last checkpoint of this run. A restart applies the later entries again.
+  LogIndex checkpointed() const { return member_oracles_.checkpointed(); }
   RunningMember running_member() const { return member_oracles_.running_member(); }
   /// Null while it owes its clients nothing: it is down, paused or stopping, or does not accept them yet.
   const PromptnessObserver* serving() const;

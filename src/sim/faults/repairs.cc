@@ -236,6 +236,8 @@ void Repairs::corrupt() {
   if (voters_ >= 3 && prng_.chance(1, 4)) {
     const std::uint64_t absent = draw_running(victim_);
     if (raft::contains(voters, machine_at(absent).id())) --sound;
+    const std::optional<StateHash>& last = machine_at(absent).replica().compared_hash();
+    may_have_voted_ = may_get_majority_ && last && last->index > victim().checkpointed();
     nemesis_at(absent).stay_broken(Rest::down);
     // A replacement may begin, but the members never come to rest.
     is_replaceable_ = false;
@@ -263,14 +265,15 @@ void Repairs::see_verdict() {
   const bool is_at_start = plan_.tuning.checks_at_start;
   const bool has_stopped = victim().boots() > boots_ + (victim().is_down() ? 0 : 1);
   const bool must_stop = plan_.tuning.rejoins && is_outvoted_;
-  const auto has_found_out = [this](const auto& machine) {
-    return machine->is_down()
-               ? machine.get() != &victim()
-               : !suspects_.contains(machine->id()) || (machine->is_ready() && machine->status().differs);
+  // With that vote, the leader knows a majority, although the victim can find none.
+  const std::set<MemberId>& found = may_have_voted_ && alarmed == std::set{victim_id_} ? alarmed : suspects_;
+  const auto has_found_out = [&](const auto& machine) {
+    return machine->is_down() ? machine.get() != &victim()
+                              : !found.contains(machine->id()) || (machine->is_ready() && machine->status().differs);
   };
   // While a sound member lags, the victim is only tied.
   const bool has_verdict = !is_outvoted_ || (!victim().is_down() && victim().replica().is_outvoted());
-  const bool has_alarms = is_at_start || alarmed == suspects_;
+  const bool has_alarms = is_at_start || alarmed == found;
   if (must_stop ? has_stopped : has_alarms && has_verdict && std::ranges::all_of(machines_, has_found_out)) {
     counts_.add(is_outvoted_ ? majority_mark : tie_mark, 1);
     counts_.add(start_mark, is_at_start);

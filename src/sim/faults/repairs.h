@@ -84,6 +84,7 @@ class Repairs final : private FaultContext, private port::Task {
   std::set<MemberId> suspects_;  ///< They must serve no keys, and get the alarm unless the start finds them.
   bool is_outvoted_ = false;
   bool may_get_majority_ = false;     ///< If the member that is down came back.
+  bool may_have_voted_ = false;       ///< That member has hashed a point that the victim hashes again.
   std::uint64_t boots_ = 0;           ///< Of the victim, before the fault.
   std::string_view cause_;            ///< The mark of the replacement under way.
   std::optional<BackupCall> backup_;  ///< Of the damaged victim.

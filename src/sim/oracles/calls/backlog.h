@@ -38,6 +38,7 @@ class BacklogOracle {
 
   /// A checkpoint up to `applied` is durable.
   void on_checkpoint(LogIndex applied) { checkpointed_ = applied; }
+  LogIndex checkpointed() const { return checkpointed_; }
   /// Called at the end of a turn. `compacted` is the newest entry that has left memory. `is_held` means that a snapshot
   /// may need more entries than the limit allows. Checked only in turns that applied entries, because only then do
   /// entries leave memory.

@@ -50,6 +50,7 @@ class MemberOracles {
   void on_stopping(bool has_power);
   RunningMember running_member() const;
   const PromptnessObserver& promptness() const { return promptness_; }
+  LogIndex checkpointed() const { return backlog_.checkpointed(); }
   const Pressure& pressure() const { return pressure_; }
   void count(Counts& counts) const;
 
