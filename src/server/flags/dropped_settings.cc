@@ -39,6 +39,9 @@ constexpr GuardedFlag guarded_flags[] = {
     {"trace-dir", "", "tracedirectory,tracepath"},
     {"engine", "", ""},
     {"name", "", ""},
+    {"cluster", "", ""},
+    {"id", "", ""},
+    {"grpc-addr", "", ""},
     {"config-file", "", "configpath"},
     {password_flag, "", "rootpassword,rootpasswd,rootpass,rootpasswordpath,initialpassword,initialrootpasswordpath"},
 };
@@ -98,7 +101,7 @@ bool weakens_port(const Setting& dropped, const Configuration& configuration) {
   const bool allows_tls_1_2 =
       (side.has_tls || TlsSide(configuration, true).has_tls) && side.settings.version_min != "TLS1.3";
   // The default URL has no TLS, and unlike a Unix socket, it is open to each user of the machine.
-  if (flag.starts_with("listen-")) {
+  if (flag.starts_with("listen-") || flag == "grpc-addr") {
     return (has_text(value, "https://") || value.starts_with("unix")) &&
            !has_encrypted(is_peer ? configuration.listen_peer_urls : configuration.listen_client_urls);
   }
@@ -129,6 +132,12 @@ const Setting* setting_in_force(const Flags& flags, std::string_view flag) {
   const auto found = std::ranges::find_if(
       flags.settings, [&](const Setting& setting) { return setting.flag == flag && setting.fate.empty(); });
   return found == flags.settings.end() ? nullptr : &*found;
+}
+
+/// Other programs have variables with these names too. Only a list of URLs together with an id is the short form.
+bool is_short_form(const Setting& dropped, const Flags& flags) {
+  return dropped.flag == "cluster" && parse_urls(dropped.value).ok() && !flags.given.contains("initial-cluster") &&
+         std::ranges::count(flags.settings, "id", &Setting::flag) > 0;
 }
 
 std::string remedy_for(std::string_view flag, const Flags& flags) {
@@ -198,11 +207,16 @@ Status<std::string> check_dropped_settings(const Flags& flags, Configuration& co
     if (setting.value.empty() || meant_flag(setting.flag) != setting.flag) continue;
     if (setting.flag == "config-file" && flags.config_file.empty())
       return missing + "its guards and directories would be dropped; " + remedy + ", or remove the ignored setting";
+    if (is_short_form(setting, flags))
+      return missing + "the member would begin an empty cluster of its own; " + remedy + ", and the same for the id";
+    if (setting.flag == "grpc-addr" && setting_in_force(flags, "cluster") == nullptr) continue;
     if (weakens_port(setting, configuration))
       return missing + "a port would be less guarded than asked; " + remedy + ", or remove the ignored setting";
     if (const std::optional<std::string> place = other_place(setting, configuration)) {
-      return missing + "the data would be elsewhere than asked; remove the ignored setting to go on as before, or " +
-             (place->empty() ? "" : "first move any files of this member from " + *place + ", and then ") + remedy;
+      const std::string elsewhere = missing + "the data would be elsewhere than asked; ";
+      if (place->empty()) return elsewhere + remedy + ", or remove the ignored setting";
+      return elsewhere + "remove the ignored setting to go on as before, or first move any files of this member from " +
+             *place + ", and then " + remedy;
     }
   }
   const Status<std::string> clients = check_certificate_is_demanded(configuration, false);

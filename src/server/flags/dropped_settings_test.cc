@@ -177,6 +177,19 @@ TEST_CASE("dropped: a guard of our own with etcd's prefix") {
   check_refused({.variables = {"ETCD_ENGINE=memory"}}, "METASTORE_ENGINE");
 }
 
+TEST_CASE("dropped: the short form") {
+  check_refused({.variables = {"ETCD_CLUSTER=http://a:1,http://b:1", "ETCD_ID=1"}, .has_tls = false},
+                "METASTORE_CLUSTER");
+  check_refused({.words = {"--cluster=http://127.0.0.1:1", "--id=1", "--port=3"},
+                 .variables = {"ETCD_GRPC_ADDR=https://127.0.0.1:2"},
+                 .has_tls = false},
+                "METASTORE_GRPC_ADDR");
+  for (const Start& start : std::vector<Start>{{.variables = {"ETCD_CLUSTER=prod", "ETCD_ID=1"}, .has_tls = false},
+                                               {.variables = {"ETCD_CLUSTER=http://a:1"}, .has_tls = false},
+                                               {.variables = {"ETCD_GRPC_ADDR=https://a:1"}, .has_tls = false}})
+    CHECK(start.refusal() == "");
+}
+
 TEST_CASE("dropped: a password refuses only a new cluster, and its value is not printed") {
   for (const Start& start : std::vector<Start>{{.variables = {"METASTORE_INITIAL_ROOT_PASSWORD=hidden"}},
                                                {.variables = {"METASTORE_INITIAL_ROOT_PASSWORD_FILE="}},
