@@ -172,8 +172,12 @@ Result<Key, std::string> key_for(const SignMethod& method, const std::string& pu
     return std::string("auth: missing key data");
   if (method.family == Family::hmac)
     return Key(EVP_PKEY_new_raw_private_key(EVP_PKEY_HMAC, nullptr, bytes_of(private_pem), private_pem.size()));
-  Key public_key = net::public_key_in(decode_saved_text(public_pem).value_or(""));
-  Key private_key = net::private_key_in(decode_saved_text(private_pem).value_or(""));
+  const std::optional<std::string> public_text = decode_saved_text(public_pem);
+  const std::optional<std::string> private_text = decode_saved_text(private_pem);
+  if (!public_text || !private_text)
+    return std::string(public_text ? "priv-key" : "pub-key") + " is not valid UTF-16; save it as UTF-8";
+  Key public_key = net::public_key_in(*public_text);
+  Key private_key = net::private_key_in(*private_text);
   if (!public_pem.empty() && public_key == nullptr)
     return std::string("pub-key has no public key or certificate in PEM format");
   if (!private_pem.empty() && private_key == nullptr)

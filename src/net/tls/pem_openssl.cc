@@ -32,7 +32,7 @@ Status<std::string> read_pem_file(const std::string& path, std::string& pem) {
   if (const Status<std::string> status = read_key_file(path, pem); !status) return status;
   // As in Go, the bytes between the blocks may be in any encoding.
   std::optional<std::string> decoded = decode_saved_text(pem);
-  if (!decoded) return path + " begins as UTF-16, but is not valid UTF-16";
+  if (!decoded) return path + " is not valid UTF-16; save it as UTF-8";
   pem = *std::move(decoded);
   return Done{};
 }

@@ -244,9 +244,8 @@ Verdict set_limits(std::string_view list, Limits& limits) {
     const std::size_t equals = setting.find('=');
     const std::string name(setting.substr(0, equals));
     const Limit limit = limit_named(name);
-    if (equals == std::string_view::npos || limit == nullptr) {
-      return "--limits: '" + std::string(setting) + "' is not name=value with a name of --help-limits";
-    }
+    if (equals == std::string_view::npos) return "--limits: '" + name + "' is not name=value";
+    if (limit == nullptr) return "--limits: '" + name + "' is no limit; remove it, or take a name from --help-limits";
     const std::string text(setting.substr(equals + 1));
     const std::optional<std::uint64_t> value = limit_value(name, text);
     if (!value) return "--limits: '" + text + "' is not a number for " + name;
