@@ -51,7 +51,7 @@ inline constexpr std::uint64_t no_bound = std::uint64_t{1} << 40;
   X(upkeep_rest_us, 2'000, "microseconds", "pause between upkeep slices while checkpoints are written")                \
   X(scrub_interval_ms, 86'400'000, "milliseconds", "interval of checks of the member's files for damage; 0: never")    \
   X(retention_look_ms, 300'000, "milliseconds", "interval of auto-compaction in revision mode; as in etcd")            \
-  X(promotion_lag_entries_max, 1'000, "entries", "lag of a learner that may still be promoted")                        \
+  X(promotion_lag_entries_max, 1'000, "entries", "committed entries that a learner may always lack at its promotion")  \
   X(peer_settled_ms, 5'000, "milliseconds",                                                                            \
     "a member connected for this long counts when members are changed; as in etcd")                                    \
   X(append_message_bytes_max, 1'048'576, "bytes",                                                                      \

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/memory.h"
 #include "core/raft/election.h"
 #include "core/raft/handover.h"
 #include "core/raft/replication.h"
@@ -375,10 +376,12 @@ Mark Raft::mark_at(LogIndex index) const { return {index, state_->log.term_at(in
 std::vector<PeerStatus> Raft::peers() const {
   std::vector<PeerStatus> peers;
   if (!state_->leadership) return peers;
-  const std::uint64_t last = last_index().value();
   for (const auto& [id, peer] : state_->leadership->peers) {
     const Progress& progress = peer.progress;
-    const std::uint64_t lag = last - progress.match_index().value();
+    // A learner gets only committed entries. Beside many writers, one sync of its disk takes any number of them.
+    const bool is_near = left_of(state_->commit.value(), progress.match_index().value()) <=
+                             state_->config.limits.promotion_lag_entries_max ||
+                         (peer.complete_at && state_->now < *peer.complete_at + state_->config.election_timeout);
     peers.push_back({.id = id,
                      .match_index = progress.match_index(),
                      .next_index = progress.next_index(),
@@ -386,8 +389,7 @@ std::vector<PeerStatus> Raft::peers() const {
                      .is_snapshotted = progress.mode() == Progress::Mode::snapshot,
                      .is_probed = progress.mode() == Progress::Mode::probe,
                      .is_caught_up = progress.mode() == Progress::Mode::replicate &&
-                                     progress.match_index() != LogIndex() &&
-                                     lag <= state_->config.limits.promotion_lag_entries_max});
+                                     progress.match_index() != LogIndex() && is_near});
   }
   return peers;
 }

@@ -55,7 +55,7 @@ struct PeerStatus {
   Instant heard;                ///< When it last answered in this term; if never, when the leader began to track it.
   bool is_snapshotted = false;  ///< It gets a snapshot, because it needs entries that have left memory.
   bool is_probed = false;       ///< The leader searches for the end of their common log.
-  bool is_caught_up = false;    ///< A learner may be promoted (limits.promotion_lag_entries_max).
+  bool is_caught_up = false;    ///< It lacks few committed entries, or only those of the last election timeout.
   bool operator==(const PeerStatus&) const = default;
 };
 

@@ -113,7 +113,7 @@ TEST_CASE("only a leader reports the progress of the other members") {
   Instant now;
   Recovered recovered = new_member();
   recovered.entries.push_back(voter_added(2, 2));
-  Raft raft({.id = MemberId(1), .seed = 7, .limits = {.promotion_lag_entries_max = 1}}, recovered, now);
+  Raft raft({.id = MemberId(1), .seed = 7, .limits = {.promotion_lag_entries_max = 0}}, recovered, now);
   Output out;
   now = raft.wake_at();
   raft.on_woken(now, out);
@@ -128,11 +128,8 @@ TEST_CASE("only a leader reports the progress of the other members") {
   CHECK(raft.peers() == std::vector<PeerStatus>{{MemberId(2), LogIndex(0), LogIndex(4), now, false, false}});
 
   const Instant later = now + Duration::milliseconds(5);
-  AppendReply reply{.term = Term(2), .accepted = true, .match_index = LogIndex(1)};
-  raft.on_message(later, MemberId(2), reply, out);
-  CHECK(raft.peers() == std::vector<PeerStatus>{{MemberId(2), LogIndex(1), LogIndex(4), later, false, false}});
-  reply.match_index = LogIndex(2);
-  raft.on_message(later, MemberId(2), reply, out);
+  raft.on_message(later, MemberId(2), AppendReply{.term = Term(2), .accepted = true, .match_index = LogIndex(2)}, out);
+  // Its last entry is not committed, and so is no lag.
   CHECK(raft.peers() == std::vector<PeerStatus>{{MemberId(2), LogIndex(2), LogIndex(4), later, false, false, true}});
 }
 

@@ -236,6 +236,10 @@ void on_append_reply(State& state, MemberId from, const AppendReply& reply, Outp
     ASSERT(reply.match_index <= state.log.last_index());
     if (reply.match_index > peer.progress.match_index()) peer.moved_at = state.now;
     peer.progress.on_accepted(reply.match_index);
+    if (reply.match_index >= peer.lap_end) {
+      peer.lap_end = state.commit;
+      peer.complete_at = std::exchange(peer.lap_began_at, state.now);
+    }
     hold_behind_snapshot(state, peer);
     return advance_commit(state, out);
   }

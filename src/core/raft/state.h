@@ -37,8 +37,12 @@ struct Peer {
   /// The peer has received a snapshot. If it has not acknowledged its index by then, the snapshot counts as lost.
   Instant snapshot_lost_at = Instant::never();
   LogIndex reading = {};  ///< The first entry of the LogRead that is under way for it, or 0.
+  // It catches up in laps (thesis 4.2.1). A lap ends when it has what was committed at the lap's beginning.
+  LogIndex lap_end = {};
+  std::optional<Instant> lap_began_at = {};
+  std::optional<Instant> complete_at = {};  ///< It has all that was committed then.
   METASTORE_FIELDS(progress, heard, moved_at, commit_sent, round_sent, round_echoed, is_owed, snapshot_index,
-                   snapshot_lost_at, reading);
+                   snapshot_lost_at, reading, lap_end, lap_began_at, complete_at);
 };
 
 /// A leader transfer that is under way (thesis 3.10).

@@ -25,7 +25,7 @@ namespace metastore::sim {
   X(keeps_quorum, "membership/keeps-quorum", "membership", \
     "A member refuses a membership change if and only if too few voters have started or are connected.") \
   X(no_early_promotion, "membership/no-early-promotion", "promotions", \
-    "A learner is promoted only if it lacks at most a tenth of the leader's log.") \
+    "A learner is promoted only if it lacks at most a tenth of the committed entries.") \
   X(safe_replacement, "membership/safe-replacement", "rejoin", \
     "Only a member with lost or damaged data asks to be replaced, its id is not used again, and its files are " \
     "kept.") \

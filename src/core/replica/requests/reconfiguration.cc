@@ -73,10 +73,10 @@ bool Reconfiguration::is_caught_up(MemberId learner) const {
   const std::vector<raft::PeerStatus> peers = state_.raft.peers();
   const auto found =
       std::find_if(peers.begin(), peers.end(), [learner](const raft::PeerStatus& peer) { return peer.id == learner; });
-  // As in etcd, the learner must hold nine tenths of the log. The missing entries must also be few enough to be sent in
-  // a moment.
+  // As in etcd, the learner must hold nine tenths of the entries that it can get. It must also get the rest in a
+  // moment.
   return found != peers.end() && found->is_caught_up &&
-         found->match_index.value() >= state_.raft.last_index().value() / 10 * 9;
+         found->match_index.value() >= state_.raft.commit_index().value() / 10 * 9;
 }
 
 std::optional<Bytes> Reconfiguration::apply(const raft::Entry& entry, std::optional<Waiting::Key> key,

@@ -16,10 +16,10 @@ std::optional<Violation> MatchOracle::on_peer(Instant now, Term term, MemberId p
                        std::to_string(match.value())};
 }
 
-std::optional<Violation> MatchOracle::on_promotion(Instant now, MemberId learner, LogIndex index) const {
+std::optional<Violation> MatchOracle::on_promotion(Instant now, MemberId learner, LogIndex committed) const {
   const auto found = matches_.find(learner);
   const std::uint64_t match = found == matches_.end() ? 0 : found->second.value();
-  const std::uint64_t last = index.value() - 1;
+  const std::uint64_t last = committed.value();
   if (match >= last / 10 * 9) return std::nullopt;
   return Violation{Oracle::no_early_promotion, now,
                    "learner " + std::to_string(learner.value()) + " is promoted although it has acknowledged only " +

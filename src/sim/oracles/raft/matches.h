@@ -1,6 +1,6 @@
 // raft/one-leader-one-log: checks what a leader knows of its peers. Within its term, the match index of a peer never
 // falls, in whatever order responses arrive. Commits are counted by it. A learner that lacks more than a tenth of the
-// log is not promoted (etcd: Cluster).
+// committed log is not promoted (etcd: Cluster).
 // liveness/quorum-serves: a peer that rejects an append from before the leader's log gets a snapshot at once.
 // Source: leaders of other systems whose match indexes fell; learners that were promoted before they had started.
 #ifndef METASTORE_SIM_ORACLES_RAFT_MATCHES_H_
@@ -24,8 +24,9 @@ class MatchOracle {
   /// again.
   std::optional<Violation> on_peer(Instant now, Term term, MemberId peer, LogIndex match);
 
-  /// Called after on_peer() for the same turn: the leader has appended the promotion of `learner` at `index`.
-  std::optional<Violation> on_promotion(Instant now, MemberId learner, LogIndex index) const;
+  /// Called after on_peer() for the same turn: the leader has appended the promotion of `learner`.
+  /// `committed`: before that turn.
+  std::optional<Violation> on_promotion(Instant now, MemberId learner, LogIndex committed) const;
 
   /// Called at the end of a turn in which `peer` rejected an append of this term after `rejected`. When the rejection
   /// arrived, the leader could no longer send that entry.

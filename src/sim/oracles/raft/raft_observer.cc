@@ -124,7 +124,7 @@ void RaftObserver::check_elections(const ReplicaStatus& status, const Effects& e
       const std::optional<MembershipChange> change = decode_membership_change(entry.data.view());
       if (change->successor) oracles_.replaced.insert(change->member.id);
       if (change->kind != MembershipChange::Kind::promote) continue;
-      subject_.verdict.take(matches_.on_promotion(now, change->member.id, entry.index));
+      subject_.verdict.take(matches_.on_promotion(now, change->member.id, committed_));
     }
   }
 }
