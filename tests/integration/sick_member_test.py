@@ -99,6 +99,13 @@ class SickMember(unittest.TestCase):
         self.assertIn(b"events", spared.readline())
         self.assertIn("cannot serve, and sends its clients away", self.elections())
 
+    def test_each_attempt_of_an_election_is_logged(self):
+        before = self.follower.log().count("is starting a new election")
+        for member in self.cluster.members:
+            if member is not self.follower:
+                member.kill()
+        wait_until(lambda: self.follower.log().count("is starting a new election") >= before + 3)
+
     def test_the_log_has_the_lines_that_support_scripts_count(self):
         self.assertRegex(self.follower.log(), r'"msg":"raft.node: \w+ elected leader \w+ at term \d+"')
         self.assertRegex(self.leader.log(), r'"msg":"\w+ is starting a new election at term \d+"')

@@ -9,7 +9,8 @@ namespace metastore {
 
 void add_election_lines(MemberId self, const ReplicaProgress& before, const ReplicaProgress& after,
                         std::vector<LogLine>& lines) {
-  if (before.role == after.role && before.term == after.term && before.leader == after.leader) return;
+  const bool campaigns = before.campaigns != after.campaigns;
+  const bool has_changed = campaigns || before.role != after.role || before.term != after.term;
   const auto name = [](MemberId id) { return hexadecimal(id.value()); };
   const auto add = [&](std::string_view prefix, std::string_view step, const std::string& rest, Term term) {
     lines.push_back({.message = step,
@@ -18,11 +19,10 @@ void add_election_lines(MemberId self, const ReplicaProgress& before, const Repl
                                  std::to_string(term.value()),
                      .is_frequent = true});
   };
-  if (before.role != after.role || before.term != after.term) {
+  if (campaigns) add("", "is starting a new election", "", before.term);
+  if (has_changed) {
     constexpr std::array<std::string_view, 4> steps = {"became follower", "became pre-candidate", "became candidate",
                                                        "became leader"};
-    const bool continues = before.role == raft::Role::pre_candidate || after.role == raft::Role::leader;
-    if (after.role != raft::Role::follower && !continues) add("", "is starting a new election", "", before.term);
     add("", steps[static_cast<std::size_t>(after.role)], "", after.term);
   }
   if (before.leader == after.leader) return;

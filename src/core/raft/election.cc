@@ -153,6 +153,7 @@ void become_follower(State& state, Term term, MemberId leader, Output& out) {
 void on_election_deadline(State& state, Output& out) {
   reset_election_deadline(state);
   if (!can_campaign(state, out)) return;
+  ++state.campaigns;
   // Even with pre-vote off, a second attempt needs pre-votes. Without them, a member that is heard but hears no one
   // would interrupt each election of the others, for ever.
   const bool needs_pre_votes = state.config.pre_vote || state.role != Role::follower;
@@ -202,6 +203,7 @@ void on_timeout_now(State& state, MemberId from, const TimeoutNow& order, Output
   if (!can_campaign(state, out)) return;
   log_line(out, LogLevel::info, "leader hands over -> campaign", {{"leader", from}, {"term", state.term.next()}});
   reset_election_deadline(state);
+  ++state.campaigns;
   become_candidate(state, Campaign::handed_over, out);
 }
 

@@ -350,6 +350,7 @@ Instant Raft::wake_at() const {
 
 Role Raft::role() const { return state_->role; }
 Term Raft::term() const { return state_->term; }
+std::uint64_t Raft::campaigns() const { return state_->campaigns; }
 MemberId Raft::leader() const { return state_->leader; }
 LogIndex Raft::compacted_index() const { return state_->log.compacted(); }
 LogIndex Raft::floor_index() const { return state_->log.floor(); }

@@ -177,6 +177,7 @@ class Raft {
   Role role() const;
   Term term() const;
   MemberId leader() const;           ///< 0 if none is known.
+  std::uint64_t campaigns() const;   ///< How often this member has tried to be elected.
   LogIndex compacted_index() const;  ///< The newest entry that has left memory.
   /// The entries after this index can be sent to peers. Those up to compacted_index() are read from disk.
   LogIndex floor_index() const;

@@ -114,8 +114,9 @@ struct State {
   std::optional<Leadership> leadership;
   std::map<MemberId, Rating> ratings;
   ForwardedReads forwarded_reads;
-  bool is_installing = false;  ///< The log begins at the mark of a snapshot that is not yet in the store.
-  bool abstains = false;       ///< See Raft::abstain().
+  bool is_installing = false;   ///< The log begins at the mark of a snapshot that is not yet in the store.
+  bool abstains = false;        ///< See Raft::abstain().
+  std::uint64_t campaigns = 0;  ///< Attempts to be elected.
 
   /// Requires: role == Role::leader.
   Leadership& leading() { return *leadership; }
@@ -127,6 +128,7 @@ struct State {
   void commit_added_voter();
   /// The new term and vote become durable with the next write.
   void set_term_and_vote(Term new_term, MemberId new_vote);
+  // Only log lines depend on campaigns.
   METASTORE_FIELDS(deadlines, now, role, term, vote, commit, leader, agreed, leader_commit, log, membership, outbox,
                    vote_write, written_hard_state, marked, marked_bytes, election_deadline, leader_heard, quiet_until,
                    round_answered, votes, leadership, forwarded_reads, is_installing, voted_at, vote_took, is_outranked,

@@ -35,9 +35,8 @@ class Replica {
   Instant awaits_leader_until(Instant now, Instant deadline) const { return parts_.leader.awaits_until(now, deadline); }
   ReplicaMetrics metrics() const;
   ReplicaProgress progress() const {
-    return {state_.applied_index, state_.store().freed_records(),
-            state_.is_leader(),   state_.raft.role(),
-            state_.raft.term(),   state_.raft.leader()};
+    return {state_.applied_index, state_.store().freed_records(), state_.is_leader(),     state_.raft.role(),
+            state_.raft.term(),   state_.raft.leader(),           state_.raft.campaigns()};
   }
   const Members& members() const { return state_.members; }
   /// The state of each peer, as this member knows it. Empty unless this member leads.

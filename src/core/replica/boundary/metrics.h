@@ -56,6 +56,7 @@ struct ReplicaProgress {
   raft::Role role = raft::Role::follower;
   Term term;
   MemberId leader;
+  std::uint64_t campaigns = 0;
 };
 
 /// What the replica itself counts.
