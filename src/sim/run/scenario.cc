@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/plan/words.h"
+#include "sim/run/raw_streams.h"
 #include "sim/world/trace_log.h"
 
 namespace metastore::sim {
@@ -170,6 +171,8 @@ std::string Story::execute(const std::vector<std::string>& words, std::string_vi
   if (verb == "status") return status();
   if (verb == "members") return members();
   if (verb == "converge") return converge();
+  if (verb == "leave_stream_silent" && plan_.uses_sockets) return leave_stream_silent(*simulation_, plan_.limits);
+  if (verb == "ping_in_backlog" && plan_.uses_sockets) return ping_in_backlog(*simulation_);
   return act(words);
 }
 

@@ -85,6 +85,7 @@ class Simulation {
 
   std::deque<Action> take_actions() { return actions_.take(); }
   const std::vector<std::unique_ptr<Machine>>& machines() const { return machines_; }
+  ClientTransports& transports() { return transports_; }
   const std::optional<Violation>& violation() const { return oracles_.violation(); }
   /// See Verdict::defer().
   const std::optional<Violation>& deferred() const { return oracles_.deferred(); }
