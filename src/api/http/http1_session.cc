@@ -149,6 +149,8 @@ void Http1Session::begin_response(const HttpResponse& head) {
 
 void Http1Session::send(std::string_view part, std::uint64_t following_bytes) {
   if (part.empty()) return;
+  // During a backlog, each turn may end within a frame.
+  if (is_web_socket()) read_frames();
   const bool begins = !std::exchange(is_within_chunk_, following_bytes > 0);
   const std::uint64_t size = part.size() + following_bytes;
   // Otherwise the end of a long chunk would double the buffer.
@@ -176,19 +178,22 @@ void Http1Session::end_response(bool is_complete) {
   parser_.reset();
 }
 
-std::optional<std::string> Http1Session::take_messages() {
-  std::string messages;
+void Http1Session::read_frames() {
   // The answer to a ping must not interrupt a frame.
-  if (is_within_chunk_) return messages;
+  if (is_within_chunk_) return;
   BytesView unread = in_;
-  web_socket_.read(unread, messages, out_);
+  web_socket_.read(unread, messages_, out_);
   in_.erase(0, in_.size() - unread.size());
+}
+
+std::optional<std::string> Http1Session::take_messages() {
+  read_frames();
   if (web_socket_.is_closed()) return std::nullopt;
-  return messages;
+  return std::exchange(messages_, {});
 }
 
 std::uint64_t Http1Session::held_bytes() const {
-  return in_.size() + web_socket_.held_bytes() + (parser_ == nullptr ? 0 : parser_->taken_bytes);
+  return in_.size() + messages_.size() + web_socket_.held_bytes() + (parser_ == nullptr ? 0 : parser_->taken_bytes);
 }
 
 std::uint64_t Http1Session::expected_bytes() const {

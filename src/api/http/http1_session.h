@@ -49,7 +49,7 @@ class Http1Session {
   /// The memory of output that is not all written yet.
   std::uint64_t buffered_bytes() const { return out_.size(); }
   /// Of output and input.
-  std::uint64_t waiting_bytes() const { return out_.size() - out_at_ + in_.size(); }
+  std::uint64_t waiting_bytes() const { return out_.size() - out_at_ + in_.size() + messages_.size(); }
   /// Of input, with the request that is arriving.
   std::uint64_t held_bytes() const;
   /// The size that the body of the arriving request may reach. 0 until its head is complete.
@@ -70,10 +70,12 @@ class Http1Session {
 
   void append_head(const HttpResponse& response);
   void append_response(const HttpResponse& response);
+  void read_frames();
 
   const SessionOptions options_;
   std::unique_ptr<Parser> parser_;  ///< Of the request that is arriving.
   std::string in_;
+  std::string messages_;  ///< Of a WebSocket: they are read, but not taken yet.
   std::string out_;
   std::size_t out_at_ = 0;  ///< The bytes before it are written.
   Framing framing_ = Framing::length;

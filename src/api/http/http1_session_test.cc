@@ -136,6 +136,27 @@ TEST_CASE("a target with scheme and host means its path") {
   CHECK(target("/health?next=http://x/y") == "/health?next=http://x/y");
 }
 
+TEST_CASE("a WebSocket reads its input between two frames, although each turn ends within one") {
+  using std::string_literals::operator""s;
+  Http1Session session({});
+  session.receive("GET /v3/watch HTTP/1.1\r\nHost: x\r\n\r\n");
+  REQUIRE(session.next());
+  session.begin_response({.status = 101});
+  session.send("ab", 3);
+  session.receive("\x89\x81\0\0\0\0p\x81\x81\0\0\0\0m"s);
+  CHECK(session.take_messages() == "");
+  session.send("cd\n");
+  session.send("e", 2);
+  CHECK(session.take_messages() == "m\n");
+  session.receive("\x88\x80\0\0\0\0"s);
+  session.send("f\n");
+  session.send("never", 1);
+  CHECK(session.take_messages() == std::nullopt);
+  std::string out;
+  session.write_to(out);
+  CHECK(out.ends_with("\r\n\r\n\x81\4abcd\x8a\1p\x81\2ef\x88\2\3\xe8"));
+}
+
 TEST_CASE("a request with Expect: 100-continue gets one 100 Continue") {
   Http1Session session(SessionOptions{});
   const std::string head = "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n";
