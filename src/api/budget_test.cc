@@ -352,6 +352,28 @@ TEST_CASE("a new backup ends a stalled one, and none that makes progress") {
   CHECK(member.gateway.calls().backups().size() == 3);
 }
 
+TEST_CASE("a backup with a large window may be silent while its client reads a quarter of it") {
+  TestMember member({.limits = {.backups_max = 1}});
+  constexpr std::uint32_t window_bytes = 8 << 20;
+  const auto begin_backup = [&] {
+    FakeSocket& socket = member.connect();
+    member.exchange(socket, FrameWriter::preface() + FrameWriter::settings({{4, window_bytes}}) +
+                                FrameWriter::window_update(0, 1 << 30) +
+                                FrameWriter().call(1, "/etcdserverpb.Maintenance/Snapshot", ""));
+    return &socket;
+  };
+  const auto ends_first_after = [&](Duration time) {
+    member.loop.advance(time);
+    begin_backup();
+    return std::ranges::count(member.inbox.stream_events, Event(StreamClosed{RequestId(1)})) > 0;
+  };
+  FakeSocket& steady = *begin_backup();
+  member.gateway.stream({{RequestId(1), window_bytes + 1'000, {filler(window_bytes + 1'000)}}}, {});
+  for (int i = 0; i < 200; ++i) member.exchange(steady, "");
+  CHECK(!ends_first_after(stall * 7));
+  CHECK(ends_first_after(stall * 2));
+}
+
 TEST_CASE("a stream that stalls on a busy connection is reset when its memory is needed, and the others go on") {
   SmallMember member;
   FakeSocket& socket = member.connect();

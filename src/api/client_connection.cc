@@ -244,7 +244,10 @@ void ClientConnection::add_holders(Pool pool, Instant since, Instant now, std::v
   std::uint64_t bytes_a_second = 0;
   for (Holder& stream : streams) {
     // On a slow link, a stream's window stays shut until its earlier bytes have arrived.
-    if (own.kind == slow_connection) stream.kind = slow_stream;
+    if (own.kind == slow_connection) {
+      stream.kind = slow_stream;
+      stream.is_paused = false;
+    }
     if (stream.is_slow()) bytes_a_second += stream.bytes_a_second;
   }
   for (Holder& stream : streams) stream.bytes_a_second = bytes_a_second;

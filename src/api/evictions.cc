@@ -96,8 +96,7 @@ void Evictions::choose_excess() {
 std::vector<Holder> Evictions::blockers(Pool pool, Instant since) const {
   std::vector<Holder> streams = rankings_[pool];
   std::erase_if(streams, [&](const Holder& holder) {
-    return holder.kind != Holder::Kind::stalled_stream ||
-           !connections_.at(holder.connection)->account().has_waited_for(pool, since);
+    return !holder.is_paused || !connections_.at(holder.connection)->account().has_waited_for(pool, since);
   });
   return streams;
 }

@@ -53,7 +53,7 @@ class Evictions {
   bool is_contested() const { return is_contested(Pool::requests) || is_contested(Pool::answers); }
   /// `since`: a client is stalled or slow if it has been so since then.
   std::vector<Holder> rank(Pool pool, Instant since, Instant now) const;
-  /// The stalled streams of each connection that has waited for room since then.
+  /// The paused streams of each connection that has waited for room since then.
   std::vector<Holder> blockers(Pool pool, Instant since) const;
   bool must_go(const Holder& holder, Pool pool) const;
   /// Chooses the connections with the most streams, the newest first. Their watchers and locks leave with them.

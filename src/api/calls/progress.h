@@ -61,6 +61,8 @@ struct Holder {
   std::uint64_t bytes = 0;
   Duration pause = {};
   std::uint64_t bytes_a_second = 0;  ///< Of all slow streams of its connection.
+  bool is_paused =
+      false;  ///< A stream has moved nothing for one stall time. With a large window, it is only slow so far.
 
   bool is_stalled() const { return kind <= Kind::stalled_connection; }
   bool is_slow() const { return kind == Kind::slow_stream || kind == Kind::slow_connection; }

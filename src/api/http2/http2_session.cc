@@ -284,11 +284,17 @@ bool Http2Session::admit(Stream& stream) {
 }
 
 void Http2Session::add_holders(Pool pool, Instant since, Instant now, std::vector<Holder>& holders) const {
+  // grpc-go opens a window only after its reader has taken a quarter of it, and windows grow to 16 MiB. So a steady
+  // reader is silent for longer. Source: inFlow.onRead in its flowcontrol.go, and bdpLimit.
+  constexpr std::int64_t usual_window_bytes = 1 << 20;
+  const std::int64_t stall_times = std::clamp<std::int64_t>(transport_.first_send_window() / usual_window_bytes, 1, 16);
+  const Instant window_due_since = now - (now - since) * stall_times;
   for (const auto& stream : streams_) {
     const bool is_arriving = pool == Pool::requests && stream->unfinished.is_listed;
     const Progress& progress = is_arriving ? stream->sending : stream->taking;
     // With an open window, an answer waits for the link.
-    const bool is_stalled = progress.is_stalled(since) && (is_arriving || transport_.send_window(*stream) <= 0);
+    const bool is_paused = progress.is_stalled(since) && (is_arriving || transport_.send_window(*stream) <= 0);
+    const bool is_stalled = is_paused && (pool == Pool::requests || progress.is_stalled(window_due_since));
     // An open call counts among the requests until its answer has left. That is little, unless it stays for ever.
     const bool holds = pool == Pool::answers || is_arriving || (is_stalled && !stream->is_counted);
     if (!holds || !progress.is_behind(since)) continue;
@@ -296,7 +302,7 @@ void Http2Session::add_holders(Pool pool, Instant since, Instant now, std::vecto
                                     ? stream->body.unsent_bytes()
                                     : open_call_bytes + stream->received_bytes + stream->reservation.bytes();
     holders.push_back({is_stalled ? Holder::Kind::stalled_stream : Holder::Kind::slow_stream, account_.connection(),
-                       stream->number(), bytes, progress.pause(now), progress.bytes_a_second(now)});
+                       stream->number(), bytes, progress.pause(now), progress.bytes_a_second(now), is_paused});
   }
 }
 

@@ -74,6 +74,7 @@ class Transport {
   void reset(Stream& stream, Code code);
   /// What the client's flow control allows on this stream.
   std::int64_t send_window(const Stream& stream) const { return first_send_window_ + stream.state_.credit; }
+  std::int64_t first_send_window() const { return first_send_window_; }
 
   void ping();
   /// Asks the client to open no more streams. Those that it has sent are still served. Once it has read this,
