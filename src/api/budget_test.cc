@@ -374,6 +374,28 @@ TEST_CASE("a backup with a large window may be silent while its client reads a q
   CHECK(ends_first_after(stall * 2));
 }
 
+TEST_CASE("a JSON stream without an object is reset when its memory is needed") {
+  SmallMember member;
+  FakeSocket& socket = member.connect();
+  FrameWriter write;
+  member.exchange(socket, FrameWriter::opening());
+  for (std::int32_t stream = 1; member.held(Pool::requests) < budget_bytes * 17 / 20; stream += 2) {
+    REQUIRE(stream < 4'000);
+    member.exchange(
+        socket,
+        write.headers(stream, {{":method", "POST"}, {":scheme", "http"}, {":path", "/v3/watch"}, {":authority", "a"}},
+                      false));
+  }
+  member.add_large_writers(1);
+  const std::uint64_t held = member.held(Pool::requests);
+  for (int i = 0; i < 5; ++i) {
+    member.loop.advance(Duration::seconds(1));
+    member.exchange(socket, "");
+  }
+  CHECK(member.held(Pool::requests) < held);
+  CHECK(!socket.destroyed);
+}
+
 TEST_CASE("a stream that stalls on a busy connection is reset when its memory is needed, and the others go on") {
   SmallMember member;
   FakeSocket& socket = member.connect();

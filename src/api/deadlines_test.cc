@@ -114,6 +114,18 @@ TEST_CASE("a stream may be silent between its messages, not within one") {
   CHECK(slow.ends_after(timeout));
 }
 
+TEST_CASE("a JSON stream may be silent before its first object, not within it") {
+  SlowClient slow;
+  slow.send(FrameWriter::opening() +
+            slow.write.headers(
+                1, {{":method", "POST"}, {":scheme", "http"}, {":path", "/v3/watch"}, {":authority", "a"}}, false));
+  CHECK(slow.lasts_for(timeout * 3));
+  slow.send(FrameWriter::data(1, "\n", false));
+  CHECK(slow.lasts_for(timeout * 3));
+  slow.send(FrameWriter::data(1, "{", false));
+  CHECK(slow.ends_after(timeout));
+}
+
 TEST_CASE("an HTTP/1.1 request that arrives slowly times out, counted from its beginning") {
   SlowClient slow;
   const std::string version = "GET /version HTTP/1.1\r\nHost: x\r\n\r\n";

@@ -81,7 +81,7 @@ void Http2Session::on_body(http2::Stream& opened, BytesView bytes) {
   if (!reservations_.pace(stream)) refuse_at(account_.budget().limit(Pool::requests), stream);
   count_received(stream);
   const std::uint64_t awaited_bytes = std::max(stream.reservation.bytes(), stream.reader.expected_bytes()) + 1;
-  stream.sending.update(bytes.size(), stream.unfinished.is_listed ? awaited_bytes : 0, now_);
+  stream.sending.update(bytes.size(), stream.is_arriving() ? awaited_bytes : 0, now_);
 }
 
 void Http2Session::on_request_end(http2::Stream& opened) {
@@ -290,7 +290,7 @@ void Http2Session::add_holders(Pool pool, Instant since, Instant now, std::vecto
   const std::int64_t stall_times = std::clamp<std::int64_t>(transport_.first_send_window() / usual_window_bytes, 1, 16);
   const Instant window_due_since = now - (now - since) * stall_times;
   for (const auto& stream : streams_) {
-    const bool is_arriving = pool == Pool::requests && stream->unfinished.is_listed;
+    const bool is_arriving = pool == Pool::requests && stream->is_arriving();
     const Progress& progress = is_arriving ? stream->sending : stream->taking;
     // With an open window, an answer waits for the link.
     const bool is_paused = progress.is_stalled(since) && (is_arriving || transport_.send_window(*stream) <= 0);
@@ -308,7 +308,7 @@ void Http2Session::add_holders(Pool pool, Instant since, Instant now, std::vecto
 
 bool Http2Session::reset(StreamId id, Limit limit, Instant now, std::vector<CallEvent>& events) {
   auto* const stream = static_cast<Stream*>(transport_.find(id.value()));
-  if (stream == nullptr || (stream->body.unsent_bytes() == 0 && !stream->unfinished.is_listed)) return false;
+  if (stream == nullptr || (stream->body.unsent_bytes() == 0 && !stream->is_arriving())) return false;
   const bool takes_status = !stream->has_answer_begun() && (stream->request || stream->reader.expected_bytes() > 0);
   now_ = now;
   events_ = &events;
@@ -459,7 +459,10 @@ void Http2Session::on_http_headers(Stream& stream) {
   if (!admit(stream)) return;
   stream.request = std::move(request).value();
   stream.request_head_bytes = stream.request->held_bytes();
-  if (streams_json(*stream.request)) stream.splitter.emplace();
+  if (streams_json(*stream.request)) {
+    stream.splitter.emplace();
+    unfinished_.remove(stream.unfinished);
+  }
   count_received(stream);
 }
 
@@ -474,8 +477,8 @@ void Http2Session::on_http_body(Stream& stream, BytesView bytes) {
   }
   if (body.size() > options_.body_bytes_max())
     return refuse(stream, {StatusCode::resource_exhausted, body_too_large(options_.body_bytes_max()), 413});
-  // The client of a stream may be silent between its objects.
-  if (stream.has_begun && body.empty()) return unfinished_.remove(stream.unfinished);
+  // The client of a stream may be silent before each of its objects.
+  if (stream.splitter && body.empty()) return unfinished_.remove(stream.unfinished);
   unfinished_.on_part(stream.unfinished, now_);
 }
 

@@ -52,6 +52,9 @@ struct CallStream : http2::Stream, CallState {
         headers(options.limits.header_bytes_max),
         reader(options.message_bytes_max()) {}
 
+  /// Whether its memory waits for the client to send more. A JSON stream before its first object has no deadline, but
+  /// it counts in no limit of streams either.
+  bool is_arriving() const { return unfinished.is_listed || (request && !has_begun); }
   /// The memory of its request, without what its reservation covers.
   std::uint64_t unreserved_bytes() const {
     const std::uint64_t held = reader.held_bytes() + (message ? message->size() : 0) +
