@@ -11,6 +11,7 @@ storage_posix_dep = declare_dependency(link_with: storage_posix_lib, dependencie
 lmdb_dep = dependency('lmdb').as_system()
 storage_lmdb_lib = static_library('storage_lmdb',
   'lmdb/engine_check_lmdb.cc', 'lmdb/engine_lmdb.cc', 'lmdb/environment_lmdb.cc', 'lmdb/readers_lmdb.cc',
+  'lmdb/map_faults_lmdb.cc', 'lmdb/piece_reader_lmdb.cc',
   'lmdb/read_ahead_lmdb.cc', 'lmdb/rows_lmdb.cc', 'lmdb/stretches_lmdb.cc', 'lmdb/writer_lmdb.cc',
   include_directories: root_inc, dependencies: lmdb_dep.partial_dependency(compile_args: true, includes: true))
 storage_lmdb_dep = declare_dependency(link_with: storage_lmdb_lib,

@@ -613,6 +613,7 @@ StorageStatus read_table(const std::string& path, Table table, port::RowVisitor&
   TableHandles handles;
   int code = transaction.begin(*environment.value(), MDB_RDONLY);
   if (code == 0) code = open_tables(transaction, 0, handles);
+  if (code == 0) code = environment.value()->find_pages(transaction);
   if (code != 0) return failed("read", path, code);
   Rows rows(*environment.value(), transaction, handles);
   const StorageResult<Summary> all = rows.format();

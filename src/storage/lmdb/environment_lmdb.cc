@@ -1,5 +1,6 @@
 #include "storage/lmdb/environment_lmdb.h"
 
+#include <cerrno>
 #include <cstring>
 
 #include "core/base/encoder.h"
@@ -28,7 +29,10 @@ StorageError failed(std::string_view operation, const std::string& path, int cod
     default:
       break;
   }
-  return StorageError{"cannot " + std::string(operation) + " " + path + ": " + ::mdb_strerror(code), remedy_for(code)};
+  std::string cause = "cannot " + std::string(operation) + " " + path + ": " + ::mdb_strerror(code);
+  // A bad sector fails the read, and so does a damaged byte on a file system with checksums.
+  if (operation == "read" && code == EIO) return port::damage_error(std::move(cause));
+  return StorageError{std::move(cause), remedy_for(code)};
 }
 
 std::string encode_error(const StorageError& error) {
@@ -51,6 +55,7 @@ std::optional<StorageError> decode_error(BytesView bytes) {
 
 StorageResult<std::unique_ptr<Environment>> Environment::open(const std::string& path, std::uint64_t map_bytes,
                                                               unsigned flags) {
+  catch_map_faults();
   MDB_env* created = nullptr;
   if (const int code = ::mdb_env_create(&created); code != 0) return failed("open", path, code);
   std::unique_ptr<Environment> environment(new Environment(path, created));
@@ -59,6 +64,7 @@ StorageResult<std::unique_ptr<Environment>> Environment::open(const std::string&
   if (const int code = ::mdb_env_set_mapsize(created, map_bytes); code != 0) return failed("map", path, code);
   const int code = ::mdb_env_open(created, path.c_str(), MDB_NOSUBDIR | MDB_NOLOCK | flags, 0600);
   if (code != 0) return failed("open", path, code);
+  ::mdb_env_get_fd(created, &environment->descriptor_);
   MDB_stat status{};
   ::mdb_env_stat(created, &status);
   environment->page_bytes_ = status.ms_psize;

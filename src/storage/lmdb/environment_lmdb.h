@@ -18,6 +18,7 @@
 
 #include "core/base/bytes.h"
 #include "core/host/port/files.h"
+#include "storage/lmdb/map_faults_lmdb.h"
 #include "storage/schema.h"
 
 namespace metastore::storage {
@@ -48,6 +49,7 @@ class Environment {
 
   MDB_env* get() const { return environment_; }
   const std::string& path() const { return path_; }
+  int descriptor() const { return descriptor_; }
   std::uint64_t page_bytes() const { return page_bytes_; }
   /// Where an item lies in the file. It reads only the page of `key`, which a cursor has returned with it.
   /// Requires: find_pages() since the map last grew.
@@ -66,6 +68,7 @@ class Environment {
 
   const std::string path_;
   MDB_env* const environment_;
+  int descriptor_ = -1;
   std::uint64_t page_bytes_ = 0;
   std::uintptr_t page_boundary_ = 0;  ///< The address of one in the map.
 };
@@ -102,15 +105,18 @@ class TableCursor {
   }
   /// Returns MDB_NOTFOUND at the end.
   int next(MDB_val& key, MDB_val& item) {
-    const int code = ::mdb_cursor_get(cursor_, &key, &item, MDB_NEXT);
+    const int code = get(key, item, MDB_NEXT);
     if (code == 0) fetch_next_page(key, item);
     return code;
   }
   /// Moves to the first key that is not less than `key`.
-  int seek(MDB_val& key, MDB_val& item) { return ::mdb_cursor_get(cursor_, &key, &item, MDB_SET_RANGE); }
-  int last(MDB_val& key, MDB_val& item) { return ::mdb_cursor_get(cursor_, &key, &item, MDB_LAST); }
+  int seek(MDB_val& key, MDB_val& item) { return get(key, item, MDB_SET_RANGE); }
+  int last(MDB_val& key, MDB_val& item) { return get(key, item, MDB_LAST); }
 
  private:
+  int get(MDB_val& key, MDB_val& item, MDB_cursor_op move) {
+    return read_map([&] { return ::mdb_cursor_get(cursor_, &key, &item, move); });
+  }
   /// A walk mostly waits for memory, because the rows of a page lie in descending order. The next leaf is usually the
   /// next page, so the processor is asked for the same place there. An invalid address does no harm.
   /// g++ would drop the call of a function that only prefetches.

@@ -36,12 +36,6 @@ std::uint64_t number_at(BytesView bytes, std::size_t at, std::size_t size) {
   return number;
 }
 
-int descriptor_of(const Environment& environment) {
-  int descriptor = -1;
-  ASSERT(::mdb_env_get_fd(environment.get(), &descriptor) == 0);
-  return descriptor;
-}
-
 std::vector<ItemSpan> pieces_of(std::vector<ItemSpan> records) {
   for (ItemSpan& span : records)
     span = {part_key(Table::records, span.first, 0), part_key(Table::records, span.last, UINT32_MAX)};
@@ -78,7 +72,7 @@ struct LeafSearch {
     }
     std::string branch(environment.page_bytes(), '\0');
     const auto offset = static_cast<off_t>(page * branch.size());
-    if (::pread(descriptor_of(environment), branch.data(), branch.size(), offset) != std::ssize(branch)) return false;
+    if (::pread(environment.descriptor(), branch.data(), branch.size(), offset) != std::ssize(branch)) return false;
     const std::size_t slots_end = number_at(branch, page_slots_end_at, 2);
     const auto node = [&](std::size_t slot) { return bytes_at(branch, number_at(branch, slot, 2), branch.size()); };
     for (std::size_t slot = page_slots_at; slot < slots_end; slot += 2) {
@@ -173,7 +167,7 @@ void read_ahead(const Environment& environment, std::vector<std::uint64_t> pages
     std::uint64_t last = first;
     for (; page != pages.end() && *page - last <= step_pages_max; ++page) last = *page;
     const std::uint64_t page_bytes = environment.page_bytes();
-    read_ahead(descriptor_of(environment), first * page_bytes, (last - first + 1) * page_bytes);
+    read_ahead(environment.descriptor(), first * page_bytes, (last - first + 1) * page_bytes);
   }
 }
 

@@ -1,10 +1,6 @@
 #include "storage/lmdb/readers_lmdb.h"
 
-#include <sys/uio.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <climits>
 #include <utility>
 #include <vector>
 
@@ -17,63 +13,6 @@ using port::StorageResult;
 using port::StorageStatus;
 
 namespace {
-
-/// Copies pieces of values out of the file with few system calls. It does not use LMDB's map: its pages would count as
-/// the process's memory, each fault would wait for the disk alone, and a failed read would be a signal.
-class PieceReader {
- public:
-  void add(std::uint64_t offset, std::span<char> to) {
-    const std::uint64_t gap = runs_.empty() ? UINT64_MAX : offset - (runs_.back().offset + runs_.back().bytes);
-    if (gap > skipped_.size() || runs_.back().buffers + 2 > IOV_MAX) {
-      runs_.push_back({offset, 0, buffers_.size(), 0});
-    } else if (gap > 0) {
-      append({skipped_.data(), gap});
-    }
-    append(to);
-  }
-
-  /// Returns errno's code, or MDB_PAGE_NOTFOUND if the file is too short.
-  int read(int descriptor) {
-    auto run = runs_.begin();
-    while (run != runs_.end() && read(descriptor, *run, RWF_NOWAIT) == 0) ++run;
-    // The rest may not be in the page cache. The disk gets all of it at once. This is only advice.
-    for (auto next = run; next != runs_.end(); ++next) {
-      read_ahead(descriptor, next->offset, next->bytes);
-    }
-    for (; run != runs_.end(); ++run) {
-      if (const int code = read(descriptor, *run, 0); code != 0) return code;
-    }
-    return 0;
-  }
-
- private:
-  /// Pieces that follow each other in the file, with the heads of their pages between them.
-  struct Run {
-    std::uint64_t offset;
-    std::uint64_t bytes;
-    std::size_t first_buffer;
-    int buffers;
-  };
-
-  void append(std::span<char> to) {
-    buffers_.push_back({to.data(), to.size()});
-    runs_.back().bytes += to.size();
-    ++runs_.back().buffers;
-  }
-
-  int read(int descriptor, const Run& run, int flags) {
-    ssize_t got = 0;
-    do {
-      got = ::preadv2(descriptor, &buffers_[run.first_buffer], run.buffers, static_cast<off_t>(run.offset), flags);
-    } while (got < 0 && errno == EINTR);
-    if (got < 0) return errno;
-    return static_cast<std::uint64_t>(got) == run.bytes ? 0 : MDB_PAGE_NOTFOUND;
-  }
-
-  std::vector<Run> runs_;
-  std::vector<iovec> buffers_;
-  std::array<char, 4096> skipped_;
-};
 
 /// Copies the message if it is in the tree's own pages. Otherwise it tells `pieces` where it is.
 StorageStatus find(Rows& rows, const Environment& environment, port::RecordRead& read, PieceReader& pieces) {
@@ -94,15 +33,7 @@ StorageStatus find(Rows& rows, const Environment& environment, port::RecordRead&
     whole_row_message(value.value()).copy(read.message, size);
     return Done{};
   }
-  char* out = read.message;
-  return rows.pieces(key.view(), size, [&](const MDB_val& name, const MDB_val& piece) {
-    if (environment.page_of(name, piece.mv_data) == environment.page_of(name, name.mv_data)) {
-      to_view(piece).copy(out, piece.mv_size);
-    } else {
-      pieces.add(environment.offset_of(name, piece.mv_data), {out, piece.mv_size});
-    }
-    out += piece.mv_size;
-  });
+  return rows.copy_pieces(key.view(), {read.message, size}, pieces);
 }
 
 /// Asks for the leaves that find() reads.
@@ -163,7 +94,7 @@ StorageStatus Readers::fetch(std::span<port::RecordRead> reads, port::RecordSour
   const std::scoped_lock lock(reader.mutex);
   const Environment& environment = *reader.view->file->environment;
   Rows rows(environment, reader.view->transaction, reader.view->file->handles);
-  PieceReader pieces;
+  PieceReader pieces(environment);
   FaultProbe probe;
   bool is_cold = false;
   for (std::size_t i = 0; i < reads.size(); ++i) {
@@ -172,11 +103,7 @@ StorageStatus Readers::fetch(std::span<port::RecordRead> reads, port::RecordSour
     is_cold = true;
     read_leaves_ahead(environment, reader.view->transaction, reads.subspan(i + 1));
   }
-  int descriptor = -1;
-  int code = ::mdb_env_get_fd(environment.get(), &descriptor);
-  if (code == 0) code = pieces.read(descriptor);
-  if (code != 0) return failed("read", environment.path(), code);
-  return Done{};
+  return pieces.read();
 }
 
 }  // namespace metastore::storage

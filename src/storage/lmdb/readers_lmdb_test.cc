@@ -1,6 +1,7 @@
 // Large records in the engine's file: their outlines, and fetches beside the writer.
 #include <doctest/doctest.h>
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -15,6 +16,7 @@
 #include "storage/fetcher.h"
 #include "storage/lmdb/engine_lmdb.h"
 #include "storage/lmdb/read_ahead_lmdb.h"
+#include "storage/lmdb/rows_lmdb.h"
 #include "storage/posix/files_posix.h"
 #include "storage/posix/temp_directory_posix.h"
 
@@ -104,6 +106,62 @@ TEST_CASE_FIXTURE(LargeRecords, "a file has format 1 until its first large value
   }
   for (std::int64_t main = 1; main <= 6; ++main) CHECK(fetch(*engine, main) == "whole");
   CHECK(fetch(*engine, 7) == "none");
+}
+
+/// Each read of the page at `place` then raises SIGBUS, as after an error of the disk.
+void break_mapped_page(const void* place) {
+  const auto page_bytes = static_cast<std::uintptr_t>(::sysconf(_SC_PAGESIZE));
+  const int empty = ::memfd_create("empty", MFD_CLOEXEC);
+  void* const page = reinterpret_cast<void*>(reinterpret_cast<std::uintptr_t>(place) & ~(page_bytes - 1));
+  REQUIRE(::mmap(page, page_bytes, PROT_READ, MAP_SHARED | MAP_FIXED, empty, 0) == page);
+  ::close(empty);
+}
+
+TEST_CASE_FIXTURE(LargeRecords, "a page that cannot be read is an error, and no signal") {
+  put(6, 6);
+  const NumberKey key(at(6));
+  RowWriter long_row;
+  long_row.put(Table::members, "member", std::string(10'000, 'm'));
+  REQUIRE(engine->write({{}, long_row.take()}));
+  Opened file{Environment::open(path(), 1 << 20, MDB_RDONLY).value()};
+  REQUIRE(find_tables(file) == 0);
+  Transaction transaction;
+  REQUIRE(transaction.begin(*file.environment, MDB_RDONLY) == 0);
+  Rows rows(*file.environment, transaction, file.handles);
+  const auto break_first_item = [&](MDB_dbi table, const std::string& from = {}) {
+    TableCursor cursor;
+    MDB_val name = to_value(from);
+    MDB_val item{};
+    REQUIRE(cursor.open(transaction, table) == 0);
+    REQUIRE((from.empty() ? cursor.next(name, item) : cursor.seek(name, item)) == 0);
+    break_mapped_page(item.mv_data);
+  };
+  const auto read = [&](Table table) {
+    Summary found;
+    Sizes sizes(false);
+    const port::StorageStatus status = rows.read(table, found, rows.format().value(), sizes);
+    return status ? "whole" : status.error().cause;
+  };
+  const std::string failure = "cannot read " + path() + ": Input/output error";
+
+  // A large value is not read through the map, except before its erase.
+  break_first_item(file.handles.parts, part_key(Table::records, key.view(), 0));
+  CHECK(read(Table::records) == "whole");
+  const mvcc::Digest digest = rows.head(Table::records, key.view()).value()->outline->digest;
+  CHECK(rows.check_pieces(key.view(), digest).error().cause == failure);
+
+  // Other long rows have pages of their own.
+  break_first_item(file.handles.parts, part_key(Table::members, "member", 0));
+  CHECK(read(Table::members) == failure);
+  break_first_item(file.handles.of(Table::members));
+  CHECK(read(Table::members) == failure);
+  CHECK(rows.head(Table::members, "member").error().cause == failure);
+
+  // A short row lies in its leaf.
+  break_first_item(file.handles.of(Table::records));
+  CHECK(read(Table::records) == failure);
+  CHECK(rows.head(Table::records, key.view()).error().cause == failure);
+  CHECK(rows.head(Table::records, key.view()).error().kind == port::StorageError::Kind::damage);
 }
 
 TEST_CASE_FIXTURE(LargeRecords, "a damaged value passes the start, and fails each fetch, read and erase") {

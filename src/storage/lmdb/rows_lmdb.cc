@@ -33,6 +33,7 @@ StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port
     const BytesView row = to_view(key);
     if (row <= last) return damaged(path_, describe_row(table, row) + " is in the wrong place");
     last = row;
+    if (const StorageStatus status = touch(to_view(item)); !status) return status;
     const Result<HeadItem, std::string_view> head = read_head(table, row, to_view(item));
     if (!head) return damaged(path_, describe_row(table, row) + ": " + std::string(head.error()));
     if (!end.empty() && row >= end) return Done{};
@@ -63,9 +64,10 @@ StorageStatus Rows::check_count(Table table, std::uint64_t found) const {
 StorageResult<std::optional<HeadItem>> Rows::head(Table table, BytesView key) const {
   MDB_val name = to_value(key);
   MDB_val item{};
-  const int code = ::mdb_get(transaction_.get(), handles_.of(table), &name, &item);
+  const int code = read_map([&] { return ::mdb_get(transaction_.get(), handles_.of(table), &name, &item); });
   if (code == MDB_NOTFOUND) return std::optional<HeadItem>();
   if (code != 0) return failed("read", path_, code);
+  if (const StorageStatus status = touch(to_view(item)); !status) return status.error();
   const Result<HeadItem, std::string_view> head = read_head(table, key, to_view(item));
   if (!head) return damaged(path_, describe_row(table, key) + ": " + std::string(head.error()));
   return std::optional(head.value());
@@ -73,14 +75,34 @@ StorageResult<std::optional<HeadItem>> Rows::head(Table table, BytesView key) co
 
 StorageResult<BytesView> Rows::value(Table table, BytesView key, const HeadItem& head, Summary& found) {
   if (!head.outline && head.first.size() == head.value_size) return head.first;
-  const StorageStatus status =
-      head.outline ? check_pieces(key, head.outline->digest) : add_parts(table, key, head, found);
-  if (!status) return status.error();
-  if (head.outline) {
-    value_.assign(put_mark);
-    for (const mvcc::HashedPart& piece : pieces_) value_.append(piece.bytes, piece.size);
+  if (!head.outline) {
+    const StorageStatus status = add_parts(table, key, head, found);
+    return status ? StorageResult<BytesView>(value_) : status.error();
   }
-  return BytesView(value_);
+  const mvcc::Digest& digest = head.outline->digest;
+  value_.resize(put_mark.size() + digest.size);
+  const std::span<char> message = std::span(value_).subspan(put_mark.copy(value_.data(), put_mark.size()));
+  StorageStatus status = copy_pieces(key, message, reader_);
+  // The reader must forget the pieces in any case.
+  if (const StorageStatus read = reader_.read(); status) status = read;
+  pieces_ = {{message.data(), message.size()}};
+  if (status) status = check_hash(key, digest);
+  return status ? StorageResult<BytesView>(value_) : status.error();
+}
+
+StorageStatus Rows::copy_pieces(BytesView key, std::span<char> message, PieceReader& reader) {
+  char* out = message.data();
+  return pieces(key, message.size(), [&](const MDB_val& name, const MDB_val& piece) {
+    reader.add(name, piece, std::exchange(out, out + piece.mv_size));
+  });
+}
+
+StorageStatus Rows::touch(BytesView item) const {
+  // A shorter item lies in the leaf, which LMDB has read. Source: me_nodemax in mdb.c.
+  constexpr std::size_t inline_bytes = 1'024;
+  if (const int code = item.size() > inline_bytes ? touch_pages(item) : 0; code != 0)
+    return failed("read", path_, code);
+  return Done{};
 }
 
 StorageStatus Rows::find_part(Table table, BytesView key, std::size_t number, MDB_val& name, MDB_val& item) {
@@ -99,7 +121,13 @@ StorageStatus Rows::check_pieces(BytesView key, const mvcc::Digest& digest) {
   StorageStatus status = pieces(key, digest.size, [&](const MDB_val&, const MDB_val& piece) {
     pieces_.push_back({to_view(piece).data(), piece.mv_size});
   });
-  if (!status || mvcc::hash_of(pieces_, *decode_revision(key)) == digest.hash) return status;
+  for (auto piece = pieces_.begin(); status && piece != pieces_.end(); ++piece)
+    status = touch({piece->bytes, piece->size});
+  return status ? check_hash(key, digest) : status;
+}
+
+StorageStatus Rows::check_hash(BytesView key, const mvcc::Digest& digest) const {
+  if (mvcc::hash_of(pieces_, *decode_revision(key)) == digest.hash) return Done{};
   return damaged(path_, describe_row(Table::records, key) + ": the hash of its value does not match");
 }
 
@@ -109,6 +137,7 @@ StorageStatus Rows::add_parts(Table table, BytesView key, const HeadItem& head, 
     MDB_val name{};
     MDB_val item{};
     if (const StorageStatus status = find_part(table, key, number, name, item); !status) return status;
+    if (const StorageStatus status = touch(to_view(item)); !status) return status;
     const Result<Part, std::string_view> part = read_part(to_view(name), to_view(item));
     if (!part) return damaged(path_, describe_row(table, key) + ": " + std::string(part.error()));
     found.add(part.value().crc);

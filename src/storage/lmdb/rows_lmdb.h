@@ -6,12 +6,14 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "core/host/port/engine.h"
 #include "core/mvcc/hash.h"
 #include "storage/lmdb/environment_lmdb.h"
+#include "storage/lmdb/piece_reader_lmdb.h"
 #include "storage/schema.h"
 
 namespace metastore::storage {
@@ -19,7 +21,7 @@ namespace metastore::storage {
 class Rows {
  public:
   Rows(const Environment& environment, const Transaction& transaction, const TableHandles& handles)
-      : path_(environment.path()), transaction_(transaction), handles_(handles) {}
+      : path_(environment.path()), transaction_(transaction), handles_(handles), reader_(environment) {}
 
   /// The number of items and the checksum in the file's format row.
   port::StorageResult<Summary> format() const;
@@ -33,13 +35,17 @@ class Rows {
   port::StorageStatus check_count(Table table, std::uint64_t found) const;
 
   /// The checked value of the row with this head. It is valid until the next call. Adds its parts to `found`.
+  /// For a head with an outline, it requires what PieceReader::add() does.
   port::StorageResult<BytesView> value(Table table, BytesView key, const HeadItem& head, Summary& found);
   /// Checks the pieces of a record's message against its hash, without a copy.
   port::StorageStatus check_pieces(BytesView key, const mvcc::Digest& digest);
   /// The head of a row. None if there is no such row.
   port::StorageResult<std::optional<HeadItem>> head(Table table, BytesView key) const;
-  /// Calls `visit(const MDB_val& name, const MDB_val& piece)` for the pieces of a record's message, in their order. It
-  /// checks only their sizes.
+  /// Tells `reader` where the pieces of a record's message are. It checks only their sizes.
+  port::StorageStatus copy_pieces(BytesView key, std::span<char> message, PieceReader& reader);
+
+ private:
+  /// Calls `visit(const MDB_val& name, const MDB_val& piece)` for the pieces of a record's message, in their order.
   template <typename Visit>
   port::StorageStatus pieces(BytesView key, std::size_t message_size, Visit&& visit) {
     for (std::size_t number = 0; number < piece_count(message_size); ++number) {
@@ -52,8 +58,9 @@ class Rows {
     }
     return Done{};
   }
-
- private:
+  /// Fails if the item has pages of its own that cannot be read.
+  port::StorageStatus touch(BytesView item) const;
+  port::StorageStatus check_hash(BytesView key, const mvcc::Digest& digest) const;
   /// Requires: `number` is 0, or the last call has found the part before it.
   port::StorageStatus find_part(Table table, BytesView key, std::size_t number, MDB_val& name, MDB_val& item);
   port::StorageStatus add_parts(Table table, BytesView key, const HeadItem& head, Summary& found);
@@ -61,8 +68,9 @@ class Rows {
   const std::string& path_;
   const Transaction& transaction_;
   const TableHandles& handles_;
+  PieceReader reader_;
   std::optional<TableCursor> parts_;
-  std::vector<mvcc::HashedPart> pieces_;  ///< Of the last check_pieces().
+  std::vector<mvcc::HashedPart> pieces_;  ///< Of the last message.
   std::string value_;                     ///< The value of a row that has parts.
 };
 
