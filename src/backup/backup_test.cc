@@ -293,8 +293,9 @@ TEST_CASE("alarms and leases survive a snapshot, and leases get their whole time
 
 TEST_CASE("the empty row of a bump stays in HashKV and in both kinds of snapshot, but not in the state's hash") {
   for (const std::int64_t bump : {2, 4, 6}) {
+    const std::int64_t current = std::max<std::int64_t>(bump, 5);
     Rows rows = {change(3, "a"), change(5, "b")};
-    const Rows meta = {{etcd_keys::scheduled_compaction, change(6, "").first}};
+    const Rows meta = {{etcd_keys::scheduled_compaction, change(current, "").first}};
     const auto load = [&] {
       return load_bytes(bolt_file({{"key", rows}, {"meta", meta}}), HashCheck::skipped).value();
     };
@@ -306,7 +307,7 @@ TEST_CASE("the empty row of a bump stays in HashKV and in both kinds of snapshot
     MemoryDisk disk;
     REQUIRE(disk.restore(database.state).ok());
     CHECK(database.state.applier->hash() == state_hash);
-    CHECK(mvcc::hash_kv(load_bytes(disk.snapshot(1)).value().state.store(), Revision(6)) == expected);
+    CHECK(mvcc::hash_kv(load_bytes(disk.snapshot(1)).value().state.store(), Revision(current)) == expected);
 
     const Bytes sent = small_tables(*database.state.applier, {}, "");
     Image peer(Image::Source::snapshot);
@@ -317,6 +318,18 @@ TEST_CASE("the empty row of a bump stays in HashKV and in both kinds of snapshot
     REQUIRE(peer.finish().ok());
     CHECK(peer.applier->store().bump_revision() == Revision(bump));
   }
+}
+
+TEST_CASE("after a restore with a bump, the last row of a snapshot has the bumped revision") {
+  const Rows meta = {{etcd_keys::scheduled_compaction, change(2, "").first}};
+  const Database database =
+      load_bytes(bolt_file({{"key", {change(2, "a")}}, {"meta", meta}}), HashCheck::skipped, 100).value();
+  MemoryDisk disk;
+  REQUIRE(disk.restore(database.state).ok());
+  const Database restored = load_bytes(disk.snapshot(1)).value();
+  CHECK(restored.state.store().bump_revision() == Revision(102));
+  CHECK(restored.state.store().current_revision() == Revision(102));
+  CHECK(restored.state.store().live_keys() == 1);
 }
 
 TEST_CASE("a survey counts each row once, and refuses a machine that is too small") {

@@ -78,6 +78,12 @@ void add_bump(BoltWriter& writer, Revision bump, Revision after, Revision before
   if (after < bump && bump < before) writer.add(mvcc::EtcdKey({bump}, false).view(), "");
 }
 
+/// etcdutl reports the revision of the last row. After a restore with a bump there is none at the current revision, so
+/// a snapshot gets the empty row that etcdutl's own bump leaves. Revision 1 is that of an empty store.
+void add_current(BoltWriter& writer, Revision current, Revision last_row) {
+  add_bump(writer, current, std::max(last_row, Revision(1)));
+}
+
 void add_change(BoltWriter& writer, mvcc::RevisionPair revision, bool is_tombstone, BytesView message) {
   // etcd's tombstone holds only the key. Ours also has the revision, as its last field.
   if (is_tombstone)
@@ -85,9 +91,8 @@ void add_change(BoltWriter& writer, mvcc::RevisionPair revision, bool is_tombsto
   writer.add(mvcc::EtcdKey(revision, is_tombstone).view(), message);
 }
 
-}  // namespace
-
-StorageStatus write_database(const OfflineState& state, const Buckets& more, port::File& file, port::Logger* sink) {
+StorageStatus write_rows(const OfflineState& state, const Buckets& more, bool is_snapshot, port::File& file,
+                         port::Logger* sink) {
   BoltWriter writer;
   Buckets all = small_buckets(state);
   for (const auto& [name, rows] : more) all[name].insert(rows.begin(), rows.end());
@@ -119,6 +124,7 @@ StorageStatus write_database(const OfflineState& state, const Buckets& more, por
     if (const StorageStatus status = write_pages(); !status) return status;
   }
   add_bump(writer, bump, last);
+  if (is_snapshot) add_current(writer, state.applier->store().current_revision(), std::max(last, bump));
   writer.end_bucket(buckets::key);
   const std::string first = writer.finish();
   if (const StorageStatus status = write_pages(); !status) return status;
@@ -126,8 +132,14 @@ StorageStatus write_database(const OfflineState& state, const Buckets& more, por
   return file.write_at(0, {&part, 1});
 }
 
+}  // namespace
+
+StorageStatus write_database(const OfflineState& state, const Buckets& more, port::File& file, port::Logger* sink) {
+  return write_rows(state, more, false, file, sink);
+}
+
 StorageStatus write_snapshot(const OfflineState& state, port::File& file, port::Logger* progress) {
-  const StorageStatus status = write_database(state, {}, file, progress);
+  const StorageStatus status = write_rows(state, {}, true, file, progress);
   return status ? append_hash(file, progress) : status;
 }
 
@@ -158,6 +170,7 @@ StorageStatus SnapshotWriter::begin(port::Engine& engine) {
     expected_.reset();
   encoded_bytes_ = store.encoded_bytes();
   bump_ = store.bump_revision();
+  current_ = store.current_revision();
   counter_ = writer_;
   counter_->count_only();
   return Done{};
@@ -189,7 +202,11 @@ StorageResult<SnapshotWriter::Slice> SnapshotWriter::next(port::Engine& engine, 
   const bool is_last = is_pass_over && !counter_.has_value();
 
   Slice slice;
-  if (is_pass_over) add_bump(counter_ ? *counter_ : writer_, bump_, std::exchange(last_added_, Revision()));
+  if (is_pass_over) {
+    BoltWriter& writer = counter_ ? *counter_ : writer_;
+    add_bump(writer, bump_, last_added_);
+    add_current(writer, current_, std::max(std::exchange(last_added_, Revision()), bump_));
+  }
   if (counter_.has_value()) {
     if (!is_pass_over) return slice;
     if (expected_ && encoded_bytes_ < expected_->encoded_bytes)

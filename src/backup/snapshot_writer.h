@@ -50,6 +50,7 @@ class SnapshotWriter {
   std::optional<RetainedRows> records_;  ///< None before the first call.
   std::optional<BackupStep::Expected> expected_;
   std::uint64_t encoded_bytes_ = 0;  ///< Of a store with the records so far.
+  Revision current_;
   Revision bump_;
   Revision last_added_;  ///< In this pass.
   BoltWriter writer_;

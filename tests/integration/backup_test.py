@@ -223,7 +223,10 @@ class Backups(unittest.TestCase):
                 self.assertEqual((read["header"]["revision"], read["kvs"][0]["mod_revision"]), (1_000_000_002, 2))
             self.assertIn("compacted", etcdctl(member.endpoint, "watch", "greeting", "--rev=3")[2])
             etcd = self.server(ETCD)
-            restore(ETCDUTL, self.save(member), etcd)
+            saved = self.save(member)
+            restore(ETCDUTL, saved, etcd)
+        status = subprocess.check_output([ETCDUTL, "snapshot", "status", saved, "-wjson"], stderr=subprocess.DEVNULL)
+        self.assertEqual(json.loads(status)["revision"], 1_000_000_002)
         self.assertEqual(ask(etcd.start(), "put", "k", "v")["header"]["revision"], 1_000_000_003)
 
     def test_a_directory_that_etcdutl_has_bumped_is_migrated(self):
