@@ -702,6 +702,7 @@ class Chart(unittest.TestCase):
         self.assertIn("too small for a full store", self.install("backup.enabled=true"))
         self.assertEqual(1, len(api("GET", jobs)["items"]))
         api("PATCH", f"{self.base}/persistentvolumeclaims/{RELEASE}-backups/status", {"status": {"phase": "Bound"}})
+        self.assertIn("too small", self.install("backup.enabled=true", "backup.size=16e9"))
         self.assertNotIn("too small", self.install("backup.enabled=true", "backup.keep=3"))
         self.assertEqual([], api("GET", jobs)["items"])
 

@@ -78,10 +78,10 @@ spec:
     {{- end }}
 {{- end -}}
 
-{{/* The bytes of a size such as 16Gi, 20G or 1.5GiB. 0 for other forms. */}}
+{{/* The bytes of a size such as 16Gi, 20G, 1.5GiB or 16e9. 0 for other forms. */}}
 {{- define "metastore.bytes" -}}
 {{- $units := dict "" 1 "k" 1e3 "K" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
-{{- $number := regexFind "^[0-9.]+" . -}}
+{{- $number := regexFind "^[0-9.]+([eE][+]?[0-9]+)?" . -}}
 {{- mulf ($number | default 0) (get $units (trimPrefix $number . | trimSuffix "B") | default 0) | int64 -}}
 {{- end -}}
 
