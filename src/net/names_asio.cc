@@ -47,6 +47,11 @@ address_v6 address_of(const void* sixteen_bytes, unsigned long scope) {
 
 }  // namespace
 
+address unmapped(const address& given) {
+  if (!given.is_v6() || !given.to_v6().is_v4_mapped()) return given;
+  return boost::asio::ip::make_address_v4(boost::asio::ip::v4_mapped, given.to_v6());
+}
+
 struct NameLookup::Socket {
   explicit Socket(LoopAsio& loop) : descriptor(loop.context()) {}
   stream_descriptor descriptor;
@@ -127,7 +132,7 @@ void NameLookup::start(port::Worker& worker) {
   if (name_ == "localhost") {
     addresses_ = {address_v4::loopback(), address_v6::loopback()};
   } else if (!not_an_address) {
-    addresses_ = {literal};
+    addresses_ = {unmapped(literal)};
   }
   if (!addresses_.empty()) return end();
   worker.submit(*this);

@@ -21,6 +21,9 @@ struct ares_channeldata;
 
 namespace metastore::net {
 
+/// Turns "::ffff:10.0.0.1" into "10.0.0.1", as Go does.
+boost::asio::ip::address unmapped(const boost::asio::ip::address& address);
+
 /// An SRV record (RFC 2782), without its priority and weight.
 struct ServiceRecord {
   std::string host;

@@ -315,7 +315,7 @@ Result<std::unique_ptr<port::Listener>, port::NetworkError> NetworkAsio::listen(
     addresses = {boost::asio::ip::address_v4::loopback(), boost::asio::ip::address_v6::loopback()};
   } else {
     error_code error;
-    addresses = {boost::asio::ip::make_address(std::string(host), error)};
+    addresses = {unmapped(boost::asio::ip::make_address(std::string(host), error))};
     if (error) return cannot_listen(host, port, error);
   }
   // Either wildcard means all addresses of both families on one socket, unless the machine has only IPv4.

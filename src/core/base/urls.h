@@ -1,4 +1,5 @@
 // The URLs of members and clients: a scheme, a host and a port, or the path of a unix socket (etcd: Flags).
+// Source: Go's url.Parse, and NewURLs in etcd's urls.go.
 #ifndef METASTORE_CORE_BASE_URLS_H_
 #define METASTORE_CORE_BASE_URLS_H_
 
@@ -17,8 +18,8 @@ inline constexpr std::string_view unix_socket_address = "unix socket";
 
 struct Url {
   std::string scheme;  ///< "http", "https", "unix" or "unixs".
-  std::string host;    ///< Without the brackets of an IPv6 address.
-  int port = 0;
+  std::string host;    ///< Without the brackets of an IPv6 address, which may have a zone: "fe80::1%eth0".
+  int port = 0;        ///< An empty port is 0.
 
   bool is_unix() const { return port == unix_socket_port; }
   bool is_encrypted() const { return scheme.ends_with('s'); }
@@ -26,6 +27,8 @@ struct Url {
 };
 
 std::string to_string(const Url& url);
+/// The form that etcd stores, and from which it derives ids: as written, but with the scheme in lower case.
+std::string stored_url(std::string_view text);
 /// "127.0.0.1:2379", "[::1]:2379", or the path of a unix socket.
 std::string address_text(std::string_view host, int port);
 /// The host that a server's certificate must name. For a unix socket called HOST:PORT it is HOST, for others localhost.

@@ -25,6 +25,22 @@ TEST_CASE("a URL is a scheme, a host and a port, and prints as it was read") {
   CHECK(parse_url("http://[::1]:2").value() == Url{"http", "::1", 2});
 }
 
+TEST_CASE("what Go parses is a URL, and is stored as written") {
+  const std::pair<const char*, Url> rows[] = {{"http://[fe80::1%25eth0]:2", {"http", "fe80::1%eth0", 2}},
+                                              {"http://A.:", {"http", "A.", 0}},
+                                              {"http://a:0080", {"http", "a", 80}},
+                                              {"http://a:1?x=/#y", {"http", "a", 1}},
+                                              {"unix:name", {"unix", "name", unix_socket_port}}};
+  for (const auto& [text, url] : rows) {
+    CHECK(parse_url(text).value() == url);
+    CHECK(parse_url(to_string(url)).value() == url);
+    CHECK(stored_url(text) == text);
+  }
+  CHECK(parse_url("HTTPS://A:1").value() == Url{"https", "A", 1});
+  CHECK(stored_url(" HTTPS://A:1\n") == "https://A:1");
+  CHECK(certified_host("fe80::1%eth0", 2) == "fe80::1");
+}
+
 TEST_CASE("a malformed URL is quoted with the reason") {
   const std::pair<const char*, const char*> rows[] = {
       {"localhost:2379", "is no URL; write http://HOST:PORT"},
@@ -33,10 +49,8 @@ TEST_CASE("a malformed URL is quoted with the reason") {
       {"unix://", "has no path; write unix:///PATH"},
       {"http://a:1/x", "has text after its port; remove it"},
       {"http://a:1/", "has text after its port; remove it"},
-      {"http://a:1?x", "has text after its port; remove it"},
       {"http://a", "has no port; write http://HOST:PORT"},
       {"http://[::1]", "has no port; write http://HOST:PORT"},
-      {"http://a:", "has a port that is not a number up to 65535"},
       {"http://a:x", "has a port that is not a number up to 65535"},
       {"http://a:-1", "has a port that is not a number up to 65535"},
       {"http://a:65536", "has a port that is not a number up to 65535"},
@@ -44,7 +58,10 @@ TEST_CASE("a malformed URL is quoted with the reason") {
       {"http://:1", "has no host; write http://HOST:PORT"},
       {"http://::1:2", "has an IPv6 address without brackets; write http://[ADDRESS]:PORT"},
       {"http://[a]:2", "has brackets around something that is not an IPv6 address"},
-      {"http://me@a:2", "has an invalid host"},
+      {"http://me@a:2", "has a user name; remove it"},
+      {"http://a%25b:2", "has an invalid host"},
+      {"http://[fe80::1%eth0]:2", "has an invalid zone; write http://[ADDRESS%25INTERFACE]:PORT"},
+      {"http://[fe80::1%25]:2", "has an invalid zone; write http://[ADDRESS%25INTERFACE]:PORT"},
       {"http://a b:2", "has a space; put commas between URLs"},
       {"http://a:1\nhttp://b:2", "has a space; put commas between URLs"},
       {"\"http://a:1\"", "has a quotation mark; leave it out"},

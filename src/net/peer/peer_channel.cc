@@ -52,7 +52,10 @@ void PeerChannel::update(const Peer& peer) {
   addresses_.clear();
   for (const std::string& url : urls_) {
     const auto address = parse_peer_url(url);
-    if (address && context_.ports.networks.to(*address) != nullptr) {
+    if (!address) {
+      log_line(LogLevel::warn, "cannot use the URL of a peer: it is not valid; correct it with 'member update'", url,
+               nullptr);
+    } else if (context_.ports.networks.to(*address) != nullptr) {
       addresses_.push_back(*address);
     } else {
       log_line(LogLevel::warn, "cannot use the URL of a peer: https needs the flags for peer TLS", url, nullptr);

@@ -146,11 +146,11 @@ std::vector<X509*> all_presented(X509* own, const STACK_OF(X509) * others) {
   return all;
 }
 
-/// "127.0.0.1" of "127.0.0.1:2380", and "::1" of "[::1]:2380".
+/// "127.0.0.1" of "127.0.0.1:2380", and "fe80::1" of "[fe80::1%eth0]:2380". A certificate names no zone.
 std::string host_of(std::string_view address) {
   address = address.substr(0, address.rfind(':'));
   if (address.starts_with('[') && address.ends_with(']')) address = address.substr(1, address.size() - 2);
-  return std::string(address);
+  return std::string(address.substr(0, address.find('%')));
 }
 
 WallTime first_expiry(const std::vector<Certificate>& certificates) {

@@ -134,7 +134,8 @@ Verdict check_absent(const Flags& flags, cli::Absence absence) {
 
 /// Whether listening at `url` includes listening at `other`, whatever their schemes are.
 bool covers(const Url& url, const Url& other) {
-  if (url.port != other.port) return false;
+  // The system chooses a free port for 0.
+  if (url.port != other.port || url.port == 0) return false;
   if (url.is_unix()) return url.host == other.host;
   // Both wildcards stand for all addresses of both families.
   return url.host == other.host || url.host == "0.0.0.0" || url.host == "::" ||
@@ -194,12 +195,6 @@ Verdict check_ports(const ListenUrls& some, const ListenUrls& others) {
     }
   }
   return Done{};
-}
-
-std::vector<std::string> texts_of(const std::vector<Url>& urls) {
-  std::vector<std::string> texts;
-  for (const Url& url : urls) texts.push_back(to_string(url));
-  return texts;
 }
 
 Result<Retention, std::string> retention_of(const Flags& flags, std::vector<std::string>& warnings) {
@@ -295,9 +290,7 @@ Verdict read_bootstrap_flags(const Flags& flags, Configuration& configuration) {
   }
   const auto urls = urls_of("initial-advertise-peer-urls", flags.initial_advertise_peer_urls);
   if (!urls) return urls.error();
-  configuration.advertise_peer_urls = texts_of(urls.value());
-  // Comparing whole strings is a total order.
-  std::sort(configuration.advertise_peer_urls.begin(), configuration.advertise_peer_urls.end());
+  configuration.advertise_peer_urls = stored_urls(flags.initial_advertise_peer_urls);
   const auto discovery = discovery_plan_of(flags);
   if (!discovery) return discovery.error();
   configuration.discovery = discovery.value();
@@ -387,7 +380,7 @@ Verdict read_replica_flags(const Flags& flags, Config& config, std::vector<std::
   const auto retention = retention_of(flags, warnings);
   if (!retention) return retention.error();
   config.name = flags.name;
-  config.client_urls = texts_of(client_urls.value());
+  config.client_urls = stored_urls(flags.advertise_client_urls);
   config.retention = retention.value();
   config.heartbeat_interval = Duration::milliseconds(static_cast<std::int64_t>(flags.heartbeat_interval));
   config.election_timeout = Duration::milliseconds(static_cast<std::int64_t>(flags.election_timeout));

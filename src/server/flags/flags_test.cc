@@ -280,6 +280,14 @@ TEST_CASE("each address is opened once, however often it is given") {
         "http://0.0.0.0:1 metrics: http://127.0.0.1:2 ");
 }
 
+TEST_CASE("port 0 collides with nothing") {
+  const auto any =
+      configure(parsed({"--advertise-client-urls=http://a:1", "--listen-client-urls=http://0.0.0.0:0",
+                        "--listen-peer-urls=http://127.0.0.1:0", "--listen-metrics-urls=http://127.0.0.1:"}));
+  REQUIRE(any.ok());
+  CHECK(any.value().listen_metrics_urls.size() == 1);
+}
+
 TEST_CASE("a bad configuration gives status 1 and a sentence that says what to change") {
   struct Row {
     Words arguments;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "core/base/text.h"
@@ -27,7 +28,7 @@ Result<std::vector<InitialMember>, std::string> parse(std::string_view list) {
     }
     const Result<Url, std::string> url = parse_url(part.substr(equals + 1));
     if (!url) return "--initial-cluster: " + url.error();
-    members[name].push_back(to_string(url.value()));
+    members[name].push_back(stored_url(part.substr(equals + 1)));
   }
   std::map<std::string, std::string> owners;
   for (auto& [name, urls] : members) {
@@ -58,6 +59,12 @@ std::string find_owner(const Configuration& configuration) {
 }
 
 }  // namespace
+
+std::vector<std::string> stored_urls(std::string_view list) {
+  std::set<std::string> urls;
+  for (const std::string_view url : parts_of(list)) urls.insert(stored_url(url));
+  return {urls.begin(), urls.end()};
+}
 
 Result<Flags, std::string> without_short_form(Flags flags) {
   for (const char* flag : {"id", "port", "grpc-addr", "join"}) {

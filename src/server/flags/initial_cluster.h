@@ -4,6 +4,7 @@
 #define METASTORE_SERVER_FLAGS_INITIAL_CLUSTER_H_
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/base/result.h"
@@ -11,6 +12,9 @@
 #include "server/flags/flags.h"
 
 namespace metastore::server {
+
+/// The URLs of a comma-separated list as the cluster stores them: sorted, and each only once. Never empty.
+std::vector<std::string> stored_urls(std::string_view list);
 
 /// Replaces --id, --cluster, --port, --grpc-addr and --join by the flags that they stand for. Returns `flags` unchanged
 /// if none of them is set. Errors: a sentence that says what to change, as below.

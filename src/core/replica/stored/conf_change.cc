@@ -71,13 +71,9 @@ std::string to_context(const MembershipChange& change) {
   return context.dump();
 }
 
-/// Brings URLs into one spelling and order, so that equal ones compare equal. Text that is no URL stays unchanged.
-std::vector<std::string> normalized(const std::vector<BytesView>& urls) {
+std::vector<std::string> stored_urls(const std::vector<BytesView>& urls) {
   std::vector<std::string> texts;
-  for (const BytesView text : urls) {
-    const Result<Url, std::string> url = parse_url(text);
-    texts.push_back(url ? to_string(url.value()) : std::string(text));
-  }
+  for (const BytesView text : urls) texts.push_back(stored_url(text));
   // Strings have a total order.
   std::sort(texts.begin(), texts.end());
   return texts;
@@ -184,7 +180,7 @@ MembershipChange membership_change(const kv::Request& request, WallTime asked_at
       [&](const kv::MemberAddRequest& add) {
         change.kind = add.is_learner ? Kind::add_learner : Kind::add;
         change.member.is_learner = add.is_learner;
-        change.member.peer_urls = normalized(add.peer_urls);
+        change.member.peer_urls = stored_urls(add.peer_urls);
         change.member.id = member_id(change.member.peer_urls, asked_at);
       },
       [&](const kv::MemberRemoveRequest& remove) {
@@ -194,7 +190,7 @@ MembershipChange membership_change(const kv::Request& request, WallTime asked_at
       [&](const kv::MemberUpdateRequest& update) {
         change.kind = Kind::update;
         change.member.id = update.id;
-        change.member.peer_urls = normalized(update.peer_urls);
+        change.member.peer_urls = stored_urls(update.peer_urls);
       },
       [&](const kv::MemberPromoteRequest& promote) {
         change.kind = Kind::promote;
