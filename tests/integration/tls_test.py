@@ -160,6 +160,7 @@ class Tls(unittest.TestCase):
                 ([f"--client-crl-file={self.ca.path('client.key')}"], "is no list of revoked certificates"),
                 (["--cipher-suites=NONE"], 'unexpected TLS cipher suite "NONE"')):
             member = Server(METASTORE, [*self.ca.flags("server"), *flags])
+            member.client_scheme = "https"
             done = subprocess.run(member.command(), capture_output=True, text=True, timeout=30, check=False)
             shutil.rmtree(member.directory)
             self.assertEqual(1, done.returncode)

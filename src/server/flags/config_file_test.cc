@@ -69,7 +69,7 @@ discovery-config:
   CHECK(flags.cert_file + flags.peer_cert_file + flags.peer_key_file == "cpk");
   CHECK((flags.client_cert_auth && flags.peer_client_cert_auth && flags.socket_reuse_port));
   const Configuration configuration = configure(flags).value();
-  CHECK(configuration.client_tls.settings.common_names == std::vector<std::string>{"n"});
+  CHECK(configuration.peer_tls.settings.common_names == std::vector<std::string>{"n"});
   CHECK(configuration.cluster_token == "t");
   CHECK(configuration.discovery.endpoints == std::vector<Url>{{"https", "a", 1}, {"https", "b", 1}});
   CHECK(configuration.discovery.user + configuration.discovery.password == "u p");

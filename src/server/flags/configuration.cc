@@ -341,9 +341,12 @@ Verdict read_listen_flags(const Flags& flags, Configuration& configuration) {
   }
   std::vector<Url> client_urls = clients.urls;
   client_urls.insert(client_urls.end(), http.urls.begin(), http.urls.end());
-  const auto client_tls = client_tls_of(flags);
+  const bool serves_tls =
+      std::ranges::any_of(client_urls, &Url::is_encrypted) || std::ranges::any_of(metrics.urls, &Url::is_encrypted);
+  // As in etcd, the flags for clients are neither checked nor used unless a URL needs them.
+  const auto client_tls = serves_tls ? client_tls_of(flags) : TlsPlan();
   if (!client_tls) return client_tls.error();
-  const auto peer_tls = peer_tls_of(flags);
+  const auto peer_tls = peer_tls_of(flags, peers.urls);
   if (!peer_tls) return peer_tls.error();
   for (const Verdict& verdict :
        {check_certificate(client_tls.value(), client_urls,
@@ -355,7 +358,7 @@ Verdict read_listen_flags(const Flags& flags, Configuration& configuration) {
                           "scheme")}) {
     if (!verdict) return verdict.error();
   }
-  const std::vector<std::string> unsafe = tls_warnings(client_tls.value(), client_urls, peer_tls.value(), peers.urls);
+  const std::vector<std::string> unsafe = tls_warnings(flags, client_urls, peers.urls);
   configuration.listen_client_urls = clients.urls;
   configuration.listen_client_http_urls = http.urls;
   configuration.listen_metrics_urls = metrics.urls;

@@ -98,8 +98,8 @@ bool weakens_port(const Setting& dropped, const Configuration& configuration) {
   const std::string& value = dropped.value;
   const bool is_peer = has_text(flag, "peer");
   const TlsSide side(configuration, is_peer);
-  const bool allows_tls_1_2 =
-      (side.has_tls || TlsSide(configuration, true).has_tls) && side.settings.version_min != "TLS1.3";
+  const TlsSide peers(configuration, true);
+  const bool allows_tls_1_2 = (side.has_tls || peers.has_tls) && peers.settings.version_min != "TLS1.3";
   // The default URL has no TLS, and unlike a Unix socket, it is open to each user of the machine.
   if (flag.starts_with("listen-") || flag == "grpc-addr") {
     return (has_text(value, "https://") || value.starts_with("unix")) &&

@@ -57,6 +57,9 @@ Result<TlsPlan, std::string> plan_of(const Flags& flags, std::string_view prefix
   return TlsPlan{std::move(settings), makes_certificate};
 }
 
+bool checks_clients(const Flags& flags) { return flags.client_cert_auth || !flags.trusted_ca_file.empty(); }
+bool checks_peers(const Flags& flags) { return flags.peer_client_cert_auth || !flags.peer_trusted_ca_file.empty(); }
+
 bool has_tls(const std::vector<Url>& urls) {
   return std::any_of(urls.begin(), urls.end(), [](const Url& url) { return url.is_encrypted(); });
 }
@@ -72,7 +75,7 @@ Result<TlsPlan, std::string> client_tls_of(const Flags& flags) {
                   .authorities_file = flags.trusted_ca_file,
                   .revocations_file = flags.client_crl_file,
                   .generated = {},
-                  .demands_certificate = flags.client_cert_auth || !flags.trusted_ca_file.empty(),
+                  .demands_certificate = checks_clients(flags),
                   .common_names = list_of(flags.client_cert_allowed_cn),
                   .hosts = list_of(flags.client_cert_allowed_hostname),
                   .cipher_suites = {},
@@ -80,7 +83,7 @@ Result<TlsPlan, std::string> client_tls_of(const Flags& flags) {
                  flags.auto_tls);
 }
 
-Result<TlsPlan, std::string> peer_tls_of(const Flags& flags) {
+Result<TlsPlan, std::string> peer_tls_of(const Flags& flags, const std::vector<Url>& urls) {
   auto plan = plan_of(flags, "peer-",
                       {.certificate_file = flags.peer_cert_file,
                        .key_file = flags.peer_key_file,
@@ -89,7 +92,7 @@ Result<TlsPlan, std::string> peer_tls_of(const Flags& flags) {
                        .authorities_file = flags.peer_trusted_ca_file,
                        .revocations_file = flags.peer_crl_file,
                        .generated = {},
-                       .demands_certificate = flags.peer_client_cert_auth || !flags.peer_trusted_ca_file.empty(),
+                       .demands_certificate = checks_peers(flags),
                        .checks_address = !flags.peer_skip_client_san_verification,
                        .common_names = list_of(flags.peer_cert_allowed_cn),
                        .hosts = list_of(flags.peer_cert_allowed_hostname),
@@ -97,7 +100,7 @@ Result<TlsPlan, std::string> peer_tls_of(const Flags& flags) {
                        .version_max = {}},
                       flags.peer_auto_tls);
   if (!plan || !plan.value().makes_certificate) return plan;
-  if (plan.value().settings.demands_certificate) {
+  if (plan.value().settings.demands_certificate && has_tls(urls)) {
     return std::string(
         "--peer-auto-tls makes certificates that no authority has signed; leave out --peer-trusted-ca-file and "
         "--peer-client-cert-auth, or give --peer-cert-file and --peer-key-file");
@@ -119,28 +122,32 @@ std::vector<std::string> cipher_warnings(const Flags& flags) {
   return warnings;
 }
 
-std::vector<std::string> tls_warnings(const TlsPlan& client, const std::vector<Url>& client_urls, const TlsPlan& peer,
+std::vector<std::string> tls_warnings(const Flags& flags, const std::vector<Url>& client_urls,
                                       const std::vector<Url>& peer_urls) {
   std::vector<std::string> warnings;
   struct Port {
     std::string prefix;
-    const TlsPlan& plan;
+    bool has_certificate;
+    bool demands_certificate;
     const std::vector<Url>& urls;
   };
-  for (const auto& [prefix, plan, urls] : {Port{"--", client, client_urls}, Port{"--peer-", peer, peer_urls}}) {
+  const Port client{"--", !flags.cert_file.empty(), checks_clients(flags), client_urls};
+  const Port peer{"--peer-", !flags.peer_cert_file.empty(), checks_peers(flags), peer_urls};
+  for (const auto& [prefix, has_certificate, demands_certificate, urls] : {client, peer}) {
     for (const Url& url : urls) {
       if (url.is_encrypted()) continue;
       const std::string at = " for " + to_string(url);
-      if (plan.settings.has_certificate()) {
-        warnings.push_back("scheme is HTTP while key and cert files are present; ignoring key and cert files" + at);
+      if (has_certificate) {
+        warnings.push_back("scheme is HTTP while key and cert files are present; ignoring key and cert files" + at +
+                           " (" + prefix + "cert-file)");
       }
-      if (plan.settings.demands_certificate) {
+      if (demands_certificate) {
         warnings.push_back("scheme is HTTP while " + prefix + "client-cert-auth or " + prefix +
                            "trusted-ca-file is given; ignoring client cert auth" + at);
       }
     }
   }
-  if (has_tls(peer_urls) && !peer.settings.demands_certificate) {
+  if (has_tls(peer_urls) && !peer.demands_certificate) {
     warnings.push_back(
         "peer traffic is encrypted, but any program that reaches the peer port can pose as a member; "
         "--peer-trusted-ca-file prevents that");

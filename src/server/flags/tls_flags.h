@@ -20,7 +20,7 @@ struct TlsPlan {
 
 /// Errors: a sentence that says what to change, as below.
 Result<TlsPlan, std::string> client_tls_of(const Flags& flags);
-Result<TlsPlan, std::string> peer_tls_of(const Flags& flags);
+Result<TlsPlan, std::string> peer_tls_of(const Flags& flags, const std::vector<Url>& urls);
 
 /// Checks that there is a certificate if one of `urls` has https. `needed`: the sentence if there is none.
 Status<std::string> check_certificate(const TlsPlan& plan, const std::vector<Url>& urls, const std::string& needed);
@@ -28,7 +28,7 @@ Status<std::string> check_certificate(const TlsPlan& plan, const std::vector<Url
 /// What is to be logged: suites of --cipher-suites that are left out.
 std::vector<std::string> cipher_warnings(const Flags& flags);
 /// What is to be logged: URLs that are not encrypted although certificates are given, and peers that prove nothing.
-std::vector<std::string> tls_warnings(const TlsPlan& client, const std::vector<Url>& client_urls, const TlsPlan& peer,
+std::vector<std::string> tls_warnings(const Flags& flags, const std::vector<Url>& client_urls,
                                       const std::vector<Url>& peer_urls);
 
 }  // namespace metastore::server

@@ -22,9 +22,11 @@ std::string mistake_of(const std::vector<std::string_view>& arguments) {
   return configuration ? "" : configuration.error().to_stderr;
 }
 
+constexpr std::string_view tls_url = "--listen-metrics-urls=https://127.0.0.1:1";
+
 TEST_CASE("each flag reaches the settings for its port") {
   const auto configuration = configured_with(
-      {"--cert-file=c", "--key-file=k", "--client-cert-file=cc", "--client-key-file=ck", "--client-cert-auth",
+      {tls_url, "--cert-file=c", "--key-file=k", "--client-cert-file=cc", "--client-key-file=ck", "--client-cert-auth",
        "--trusted-ca-file=ca", "--client-crl-file=crl", "--client-cert-allowed-hostname=a,b", "--peer-cert-file=pc",
        "--peer-key-file=pk", "--peer-client-cert-file=pcc", "--peer-client-key-file=pck", "--peer-trusted-ca-file=pca",
        "--peer-crl-file=pcrl", "--peer-cert-allowed-cn=x,y", "--peer-skip-client-san-verification",
@@ -58,7 +60,7 @@ TEST_CASE("each flag reaches the settings for its port") {
 }
 
 TEST_CASE("a file of authorities demands certificates, and peers must call from where theirs says") {
-  const auto with_ca = configured_with({"--trusted-ca-file=ca"});
+  const auto with_ca = configured_with({tls_url, "--auto-tls", "--trusted-ca-file=ca"});
   REQUIRE(with_ca.ok());
   CHECK(with_ca.value().client_tls.settings.demands_certificate);
   CHECK_FALSE(with_ca.value().client_tls.settings.checks_address);
@@ -70,13 +72,14 @@ TEST_CASE("a file of authorities demands certificates, and peers must call from 
 }
 
 TEST_CASE("a member makes a certificate only if it has none") {
-  const auto automatic = configured_with({"--auto-tls", "--peer-auto-tls", "--self-signed-cert-validity=3"});
+  const auto automatic = configured_with({tls_url, "--auto-tls", "--peer-auto-tls", "--self-signed-cert-validity=3"});
   REQUIRE(automatic.ok());
   CHECK(automatic.value().client_tls.makes_certificate);
   CHECK(automatic.value().peer_tls.makes_certificate);
   CHECK(automatic.value().peer_tls.settings.trusts_any_server);
   CHECK(automatic.value().self_signed_years == 3);
-  CHECK_FALSE(configured_with({"--auto-tls", "--cert-file=c", "--key-file=k"}).value().client_tls.makes_certificate);
+  CHECK_FALSE(
+      configured_with({tls_url, "--auto-tls", "--cert-file=c", "--key-file=k"}).value().client_tls.makes_certificate);
 }
 
 struct Mistake {
@@ -86,7 +89,7 @@ struct Mistake {
 
 TEST_CASE("mistakes get a sentence, with etcd's words") {
   const std::vector<Mistake> mistakes = {
-      {{"--cert-file=c"}, "--cert-file and --key-file must both be present (set to 'c' and '')"},
+      {{tls_url, "--cert-file=c"}, "--cert-file and --key-file must both be present (set to 'c' and '')"},
       {{"--peer-client-key-file=k"},
        "--peer-client-cert-file and --peer-client-key-file must both be present (set to '' and 'k')"},
       {{"--tls-min-version=TLS1.1"}, "unexpected TLS version \"TLS1.1\" (must be one of: TLS1.2, TLS1.3)"},
@@ -95,7 +98,8 @@ TEST_CASE("mistakes get a sentence, with etcd's words") {
       {{"--tls-min-version=TLS1.3", "--cipher-suites=x"},
        "cipher suites cannot be configured when only TLS1.3 is enabled"},
       {{"--peer-cert-allowed-cn=a", "--peer-cert-allowed-hostname=b"}, "are mutually exclusive"},
-      {{"--peer-auto-tls", "--peer-trusted-ca-file=ca"}, "makes certificates that no authority has signed"},
+      {{"--listen-peer-urls=https://127.0.0.1:1", "--peer-auto-tls", "--peer-trusted-ca-file=ca"},
+       "makes certificates that no authority has signed"},
       {{"--listen-client-urls=https://127.0.0.1:1", "--advertise-client-urls=https://127.0.0.1:1"},
        "TLS key/cert (--cert-file, --key-file) must be provided for client urls with HTTPS scheme"},
       {{"--listen-metrics-urls=https://127.0.0.1:1"},
@@ -110,6 +114,13 @@ TEST_CASE("mistakes get a sentence, with etcd's words") {
     CAPTURE(sentence);
     CHECK(mistake_of(arguments).find(sentence) != std::string::npos);
   }
+}
+
+TEST_CASE("flags for TLS stop no start unless a URL needs them") {
+  const auto plain = configured_with({"--cert-file=c", "--peer-auto-tls", "--peer-client-cert-auth"});
+  REQUIRE(plain.ok());
+  CHECK_FALSE(plain.value().client_tls.settings.has_certificate());
+  CHECK(plain.value().warnings.size() == 2);
 }
 
 TEST_CASE("a client URL with and one without TLS can share an address") {
