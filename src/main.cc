@@ -30,6 +30,7 @@
 #include "server/flags/config_file_posix.h"
 #include "server/flags/configuration.h"
 #include "server/flags/default_directory_posix.h"
+#include "server/flags/default_host_posix.h"
 #include "server/flags/flags.h"
 #include "server/flight_recorder_asio.h"
 #include "server/logging/log_posix.h"
@@ -503,7 +504,7 @@ int run_program(int argc, char** argv) {
   if (flags && !flags.value().config_file.empty()) flags = read_config_file(flags.value());
   if (!flags) return leave(flags.error());
   if (const auto chosen = choose_data_directory(flags.value()); !chosen) return leave(cli::failed(chosen.error()));
-  const auto configuration = configure(flags.value(), usable_memory_bytes());
+  const auto configuration = configure(flags.value(), usable_memory_bytes(), default_host);
   if (!configuration) return leave(configuration.error());
   if (command.name.empty()) return serve(configuration.value(), environment);
   return leave(tools::run_preflight(configuration.value(), arguments.value().writes_json()));

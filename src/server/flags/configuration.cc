@@ -439,7 +439,7 @@ Verdict read_member_flags(const Flags& flags, std::uint64_t memory_bytes, Config
 }
 
 /// Like configure(); the error is a sentence.
-Result<Configuration, std::string> interpret(const Flags& typed, std::uint64_t memory_bytes) {
+Result<Configuration, std::string> interpret(const Flags& typed, std::uint64_t memory_bytes, DefaultHost default_host) {
   const Result<Flags, std::string> expanded = without_short_form(typed);
   if (!expanded) return expanded.error();
   Flags flags = expanded.value();
@@ -448,6 +448,7 @@ Result<Configuration, std::string> interpret(const Flags& typed, std::uint64_t m
   if (!flags.given.contains("data-dir")) flags.data_dir = flags.name + ".metastore";
   if (!is_utf8(flags.name)) return std::string("--name has bytes that are no UTF-8");
   flags.name = trimmed(flags.name);
+  set_default_urls(flags, default_host);
   for (const Verdict& verdict : {check_timing(flags), check_limits(flags), check_engine(flags), check_choices(flags),
                                  check_absent(flags, cli::Absence::refused)}) {
     if (!verdict) return verdict.error();
@@ -483,13 +484,16 @@ Result<Configuration, std::string> interpret(const Flags& typed, std::uint64_t m
     configuration.bootstrap_mistake = with_lines(verdict.error(), flags);
   }
   if (const Verdict verdict = check_dropped_settings(flags, configuration); !verdict) return verdict.error();
+  // Deviates: etcd takes the default, although a script has probably lost its variable.
+  if (configuration.keeps_state && flags.data_dir.empty())
+    return std::string("--data-dir is empty; give a directory, or leave the flag out");
   return configuration;
 }
 
 }  // namespace
 
-Result<Configuration, Exit> configure(const Flags& flags, std::uint64_t memory_bytes) {
-  Result<Configuration, std::string> configuration = interpret(flags, memory_bytes);
+Result<Configuration, Exit> configure(const Flags& flags, std::uint64_t memory_bytes, DefaultHost default_host) {
+  Result<Configuration, std::string> configuration = interpret(flags, memory_bytes, default_host);
   if (!configuration)
     return after_warnings(flags.warnings, bad_configuration(with_lines(configuration.error(), flags)));
   return std::move(configuration).value();

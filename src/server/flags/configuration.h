@@ -11,6 +11,7 @@
 #include "core/base/result.h"
 #include "core/base/urls.h"
 #include "server/flags/auth_flags.h"
+#include "server/flags/default_urls.h"
 #include "server/flags/discovery_flags.h"
 #include "server/flags/flags.h"
 #include "server/flags/log_flags.h"
@@ -62,7 +63,8 @@ struct Configuration {
 };
 
 /// `memory_bytes`: of the control group or the machine.
-Result<Configuration, Exit> configure(const Flags& flags, std::uint64_t memory_bytes = Limits().memory_bytes_max);
+Result<Configuration, Exit> configure(const Flags& flags, std::uint64_t memory_bytes = Limits().memory_bytes_max,
+                                      DefaultHost default_host = nullptr);
 
 }  // namespace metastore::server
 

@@ -310,7 +310,7 @@ TEST_CASE("a bad configuration gives status 1 and a sentence that says what to c
       {{"--listen-peer-urls=http://example.com:1"},
        "--listen-peer-urls: expected IP in URL for binding (http://example.com:1); use an IP address or localhost"},
       {{"--listen-peer-urls=127.0.0.1:1"}, "--listen-peer-urls: '127.0.0.1:1' is no URL; write http://HOST:PORT"},
-      {{"--advertise-client-urls="}, "--advertise-client-urls: '' is no URL; write http://HOST:PORT"},
+      {{"--advertise-client-urls=,"}, "--advertise-client-urls: '' is no URL; write http://HOST:PORT"},
       {{"--initial-cluster=default"}, "--initial-cluster: 'default' is not of the form name=url"},
       {{"--initial-cluster=default=x"}, "--initial-cluster: 'x' is no URL; write http://HOST:PORT"},
       {{"--initial-cluster=other=http://localhost:1"},
