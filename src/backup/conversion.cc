@@ -291,6 +291,7 @@ StorageResult<Conversion> stage_member(port::Files& files, const std::optional<D
   conversion.entries = tail.value().size();
   conversion.notes.insert(conversion.notes.end(), database.notes.begin(), database.notes.end());
   conversion.metadata = etcd.log.metadata;
+  for (const auto& [id, member] : state.members.all()) conversion.members.push_back(member);
   // etcdctl 3.4 keeps the version in a restore. A member publishes its client URLs before it serves.
   const Member* self = state.members.find(etcd.log.metadata.member_id);
   if (!is_restored && self != nullptr && !self->client_urls.empty()) {

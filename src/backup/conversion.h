@@ -48,6 +48,7 @@ struct Conversion {
   bool is_etcd_running = false;
   bool has_logins = false;
   storage::Metadata metadata = {};
+  std::vector<Member> members = {};  ///< Empty while etcd runs.
   /// None while etcd runs, for a restored directory on which it has not run, and after commit_conversion().
   std::optional<CommittedState> committed = {};
 };

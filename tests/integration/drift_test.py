@@ -110,6 +110,26 @@ class Drift(unittest.TestCase):
         self.assertEqual(before, files_of(first))
         self.assertIn("kept", self.ctl(first.start(wait=False), "get", "precious"))
 
+    def test_a_peer_url_that_cannot_be_dialed_stops_preflight_and_the_conversion(self):
+        first, second, third = self.start("sound")
+        third_id = re.search(rf"(\w+), started, {third.name}", self.ctl(first, "member", "list"))[1]
+
+        def refusal(*command):
+            done = run(METASTORE, *command, *first.command()[1:])
+            self.assertEqual(1, done.returncode, done.stdout + done.stderr)
+            return done.stderr
+
+        for url, cause in ((f"https://{HOST}:1", "needs --peer-cert-file"), (f"http://{HOST}:0", "has no port to dial"),
+                           (third.peer_url.replace("//", "//me@"), "has a user name")):
+            self.ctl(first, "member", "update", third_id, f"--peer-urls={third.peer_url},{url}")
+            self.assertRegex(refusal("preflight"), f"could not reach member {third_id}: .*{cause}")
+        self.write(first, second)
+        first.terminate()
+        before = files_of(first)
+        self.assertIn("has a user name", refusal("preflight"))
+        self.assertIn("has a user name", refusal())
+        self.assertEqual(before, files_of(first))
+
     def test_another_lease_stops_preflight(self):
         first, drifted, _ = self.start("has_lease")
         self.refused(first, drifted, "has the lease", "preflight")

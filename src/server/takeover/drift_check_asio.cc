@@ -53,6 +53,26 @@ std::optional<etcdserverpb::HashKVResponse> read_hash_page(std::string_view json
   return response;
 }
 
+/// etcd stores some URLs that no member here could dial. Nobody dials the only member.
+Status<std::string> check_peer_urls(const Configuration& configuration, const std::vector<Member>& members) {
+  if (members.size() < 2) return Done{};
+  const bool has_tls = configuration.peer_tls.makes_certificate || configuration.peer_tls.settings.has_certificate();
+  for (const Member& member : members) {
+    for (const std::string& text : member.peer_urls) {
+      const auto url = parse_url(text);
+      const std::string id = hexadecimal(member.id.value());
+      const std::string refusal = "MetaStore could not reach member " + id + ": its peer URL ";
+      if (!url || url.value().port == 0) {
+        return refusal + (url ? "'" + text + "' has no port to dial" : url.error()) +
+               ". Correct it with 'etcdctl member update " + id + " --peer-urls=URLS' while etcd serves";
+      }
+      if (url.value().is_encrypted() && !has_tls)
+        return refusal + "'" + text + "' needs --peer-cert-file and --peer-key-file on this member";
+    }
+  }
+  return Done{};
+}
+
 class DriftCheck {
  public:
   DriftCheck(const Configuration& configuration, backup::Conversion& conversion)
@@ -61,6 +81,8 @@ class DriftCheck {
   DriftVerdict run() && {
     if (const auto status = find_members(); !status)
       return {.warnings = {"The members were not compared: " + status.error()}};
+    if (const auto status = check_peer_urls(configuration_, conversion_.members); !status)
+      return {.refusal = status.error()};
     identify_programs();
     std::vector<DriftRound> rounds{samples()};
     if (DriftVerdict verdict = judge_drift(rounds); verdict.skipped) return verdict;
@@ -162,15 +184,12 @@ class DriftCheck {
 
   Status<std::string> find_members() {
     if (const auto status = open_tls(); !status) return status;
-    std::vector<Member> members;
-    if (conversion_.committed) {
-      for (const auto& [id, member] : conversion_.committed->state.members.all()) members.push_back(member);
-    } else if (auto listed = members_of_running_etcd()) {
-      members = std::move(listed).value();
-    } else {
-      return listed.error();
+    if (!conversion_.committed) {
+      auto listed = members_of_running_etcd();
+      if (!listed) return listed.error();
+      conversion_.members = std::move(listed).value();
     }
-    for (const Member& member : members) {
+    for (const Member& member : conversion_.members) {
       // Names need not be unique, and `etcdctl member remove` takes the id.
       const std::string hex = hexadecimal(member.id.value());
       MemberSample sample{member.name.empty() ? hex : to_notation(member.name) + " (" + hex + ")", !member.is_learner};
@@ -192,7 +211,7 @@ class DriftCheck {
     std::list<Probe> probes;
     for (Subject& subject : subjects_) {
       if (subject.sample.program != Program::unknown) continue;
-      subject.sample.obstacle = "this member has no certificate for its peer URLs";
+      subject.sample.obstacle = "it has no peer URL that this member can call";
       for (const Url& url : callable(subject.member.peer_urls, encryption_.peers))
         probes.push_back({subject, url, request(url, "/members"), request(url, "/leases")});
     }
@@ -364,6 +383,8 @@ class DriftCheck {
 }  // namespace
 
 DriftVerdict check_drift(const Configuration& configuration, backup::Conversion& conversion) {
+  if (const auto status = check_peer_urls(configuration, conversion.members); !status)
+    return {.refusal = status.error()};
   if (!conversion.committed && !conversion.is_etcd_running) return {.skipped = "etcd has not run on this data"};
   return DriftCheck(configuration, conversion).run();
 }
