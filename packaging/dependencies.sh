@@ -11,7 +11,7 @@ clang_packages=(clang-19 lld-19 libclang-rt-19-dev llvm-19)
 hunt_packages=("${clang_packages[@]}" doctest-dev libmimalloc-dev)
 # These are optional. A test that lacks one is skipped.
 test_packages=(etcd-client libgrpc++-dev protobuf-compiler-grpc git curl strace procps openssl python3-grpcio
-  python3-protobuf valgrind)
+  python3-protobuf valgrind iproute2)
 deep_packages=("${clang_packages[@]}" clang-tidy-19 debhelper systemd jq libcurl4-openssl-dev gdb
   chromium libnss3-tools eslint rumur python3-venv)
 

@@ -299,7 +299,8 @@ class Server {
     if (has_data_) {
       const net::PeerIdentity& self = member_->peer_link().self();
       const Members& members = member_->replica().members();
-      if (const auto line = ignored_flags(configuration_, self.member, self.cluster, members)) logger_.log({*line});
+      if (const auto line = ignored_flags(configuration_, self.member, self.cluster, members, &network_))
+        logger_.log({*line});
     }
     log_configuration_warnings();
     const Limits& wanted = configuration_.member.sessions.limits;
@@ -461,7 +462,8 @@ class Server {
 int serve(const Configuration& configuration, std::span<const std::string_view> environment) {
   const std::string& mistake = configuration.bootstrap_mistake;
   const auto refuse = [&](const Exit& exit) { return leave(after_warnings(configuration.warnings, exit)); };
-  if (!mistake.empty() && !has_begun(configuration)) return refuse(bad_configuration(mistake));
+  if (!mistake.empty() && configuration.member.other_spelling.empty() && !has_begun(configuration))
+    return refuse(bad_configuration(mistake));
   if (hides_data(configuration)) {
     return refuse(bad_configuration("--engine=memory would serve an empty store, but " + configuration.data_dir +
                                     " holds a member; remove --engine to serve its data, or give another --data-dir"));

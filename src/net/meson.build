@@ -5,7 +5,7 @@ asio_dep = dependency('boost').as_system().partial_dependency(compile_args: true
 peer_lib = static_library('peer',
   'peer/health_exchange.cc', 'peer/incoming_connection.cc', 'peer/outgoing_connection.cc', 'peer/peer_acceptor.cc',
   'peer/peer_address.cc', 'peer/peer_channel.cc', 'peer/peer_codec.cc', 'peer/peer_directory.cc', 'peer/peer_frame.cc',
-  'peer/peer_inquiry.cc', 'peer/peer_link.cc', 'peer/peer_reversal.cc', 'peer/waiting_port.cc',
+  'peer/peer_inquiry.cc', 'peer/peer_link.cc', 'peer/peer_reversal.cc', 'peer/url_match.cc', 'peer/waiting_port.cc',
   include_directories: root_inc, dependencies: replica_dep)
 peer_dep = declare_dependency(link_with: peer_lib, include_directories: root_inc, dependencies: replica_dep)
 
@@ -31,6 +31,7 @@ worker_test_source = files('io_threads_test.cc', 'worker_test.cc')
 if part == 'all' or part == 'checked'
   test('net', executable('net_test', worker_test_source, 'peer/health_exchange_test.cc',
     'loop_test.cc', 'names_test.cc', 'network_test.cc', 'peer/peer_acceptor_test.cc', 'peer/peer_frame_test.cc',
+    'peer/url_match_test.cc',
     'peer/peer_inquiry_test.cc', 'peer/peer_link_asio_test.cc', 'peer/peer_link_test.cc',
     'peer/peer_process_test.cc', 'peer/ping_tracker_test.cc',
     'peer/peer_channel_test.cc', 'peer/peer_reversal_test.cc', 'peer/waiting_port_test.cc', 'tls/tls_network_test.cc',

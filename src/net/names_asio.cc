@@ -31,6 +31,7 @@ constexpr int rounds_max = 3;
 /// How long the result of a lookup is reused. Backoff between connection attempts is at most a second. Records' times
 /// to live are seldom below five seconds, so a moved peer is found no later than its record allows.
 constexpr Duration answer_kept = Duration::seconds(2);
+constexpr Duration between_polled_lookups = Duration::seconds(1);
 /// Further addresses of one answer are ignored. No cluster has a name with more.
 constexpr int addresses_max = 32;
 
@@ -153,7 +154,9 @@ void NameLookup::run() {
     setup_status_ = ares_set_servers_ports_csv(channel_, servers_.c_str());
   if (setup_status_ != ARES_SUCCESS) return;
   const ares_addrinfo_hints hints{ARES_AI_NOSORT, AF_UNSPEC, SOCK_STREAM, 0};
-  ares_getaddrinfo(channel_, name_.c_str(), nullptr, &hints, &Callbacks::on_hosts, this);
+  // The names in /etc/hosts have no final dot.
+  const std::string listed_name = name_.substr(0, name_.size() - name_.ends_with('.'));
+  ares_getaddrinfo(channel_, listed_name.c_str(), nullptr, &hints, &Callbacks::on_hosts, this);
   if (listed_.empty()) names_ = names_to_ask(name_, resolver_settings());
 }
 
@@ -275,6 +278,19 @@ std::shared_ptr<NameLookup> NamesAsio::look_up(const std::string& name, NameLook
     lookup->start(*worker_);
   }
   return lookup;
+}
+
+std::optional<std::vector<std::string>> NamesAsio::addresses_of(const std::string& name) {
+  Polled& polled = polled_[name];
+  if (polled.newest == nullptr || (polled.newest->has_ended() && loop_.now() >= polled.asks_at)) {
+    polled.ended = std::exchange(polled.newest, look_up(name));
+    polled.asks_at = loop_.now() + between_polled_lookups;
+  }
+  if (polled.newest->has_ended()) polled.ended = polled.newest;
+  if (polled.ended == nullptr) return std::nullopt;
+  std::vector<std::string> texts;
+  for (const address& found : polled.ended->addresses()) texts.push_back(found.to_string());
+  return texts;
 }
 
 }  // namespace metastore::net

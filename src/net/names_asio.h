@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -114,10 +115,20 @@ class NamesAsio {
 
   /// An IP address and "localhost" are resolved at once.
   std::shared_ptr<NameLookup> look_up(const std::string& name, NameLookup::For wanted = NameLookup::For::addresses);
+  /// See port::Network.
+  std::optional<std::vector<std::string>> addresses_of(const std::string& name);
 
  private:
+  /// A name whose addresses are polled.
+  struct Polled {
+    std::shared_ptr<NameLookup> newest;
+    std::shared_ptr<NameLookup> ended;  ///< The newest one that has ended.
+    Instant asks_at;
+  };
+
   LoopAsio& loop_;
   const std::string servers_;
+  std::map<std::string, Polled> polled_;
   std::map<std::pair<std::string, NameLookup::For>, std::shared_ptr<NameLookup>> lookups_;
   std::unique_ptr<WorkerAsio> worker_ = std::make_unique<WorkerAsio>(loop_, "resolver");
 };

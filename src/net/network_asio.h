@@ -41,6 +41,9 @@ class NetworkAsio final : public port::Network {
   Result<std::unique_ptr<port::Listener>, port::NetworkError> listen(std::string_view host, int port,
                                                                      port::Acceptor& acceptor) override;
   std::unique_ptr<port::ConnectAttempt> connect(std::string_view host, int port, port::Connector& connector) override;
+  std::optional<std::vector<std::string>> addresses_of(const std::string& host) override {
+    return names_.addresses_of(host);
+  }
 
  private:
   LoopAsio& loop_;

@@ -140,7 +140,7 @@ LocalMember::LocalMember(const MemberOptions& options, MemberPorts ports)
       limit_log_(options.sessions.limits, ports_.loop, ports_.logger),
       host_(ports_.loop, {options.tuning.slow_apply, options.config.heartbeat_interval}),
       retirement_(options,
-                  {host_, ports_.loop, ports_.storage ? &ports_.storage->files : nullptr,
+                  {host_, ports_.loop, ports_.network, ports_.storage ? &ports_.storage->files : nullptr,
                    ports_.storage ? ports_.storage->engine_worker.get() : nullptr, ports_.logger, ports_.supervisor}),
       authenticator_(options.logins, options.config.limits, std::move(ports_.crypto), ports_.loop, host_),
       locks_(options.config.limits, ports_.loop, authenticator_, *this),

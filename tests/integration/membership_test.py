@@ -139,7 +139,7 @@ class Membership(unittest.TestCase):
                     (["--initial-cluster-state=existing", "--initial-cluster=m2=OWN"],
                      "--initial-cluster names no other member"),
                     (["--initial-cluster-state=existing"],
-                     "add it with 'member add', or correct --initial-advertise-peer-urls"),
+                     "add it with 'member add', or write its URLs in --initial-cluster as 'member list'"),
                     ([], "--initial-cluster-state=existing to join that cluster"),
                     ([], "or another --initial-cluster-token to begin a new one in its place"),
                     (["--initial-cluster=m1=OWN"], "is there as m1's: change --name"),

@@ -9,6 +9,7 @@
 #include "core/replica/stored/conf_change.h"
 #include "net/peer/peer_address.h"
 #include "net/peer/peer_frame.h"
+#include "net/peer/url_match.h"
 
 namespace metastore::net {
 namespace {
@@ -148,11 +149,12 @@ bool PeerInquiry::is_helpful(const std::optional<Roster>& roster) const {
 }
 
 const Peer* PeerInquiry::wanted_in(const Roster& roster) const {
-  const auto found = std::ranges::find_if(roster.peers, [this](const Peer& peer) {
+  const std::vector<std::string> wanted = spelling_in({&roster, 1}, subject_.wanted, subject_.urls, networks_.plain);
+  const auto found = std::ranges::find_if(roster.peers, [&wanted](const Peer& peer) {
     std::vector<std::string> urls = peer.urls;
     // Comparing whole strings is a total order.
     std::sort(urls.begin(), urls.end());
-    return urls == subject_.wanted;
+    return urls == wanted;
   });
   return found == roster.peers.end() ? nullptr : &*found;
 }

@@ -23,7 +23,7 @@ class PeerInquiry final : private port::Task {
  public:
   struct Subject {
     std::vector<std::string> urls;    ///< To ask.
-    std::vector<std::string> wanted;  ///< Sorted peer URLs: an answer is useful if it has a member with exactly these.
+    std::vector<std::string> wanted;  ///< Sorted peer URLs: an answer is useful if it has a member there.
     ClusterId cluster;                ///< An answer is useful if it comes from this cluster; 0: from any.
     Duration patience;                ///< The inquiry ends after this time without a useful answer.
     bool asks_again = true;           ///< False: it ends as soon as every URL has failed.

@@ -9,6 +9,7 @@
 #include "core/base/text.h"
 #include "core/base/utf8.h"
 #include "core/replica/boundary/config.h"
+#include "net/peer/url_match.h"
 #include "recorder/ring.h"
 #include "server/flags/config_file.h"
 #include "server/flags/dropped_settings.h"
@@ -302,10 +303,13 @@ Verdict read_bootstrap_flags(const Flags& flags, Configuration& configuration) {
   if (flags.initial_cluster_state != "new" && flags.initial_cluster_state != "existing") {
     return "--initial-cluster-state must be 'new' or 'existing' (set to '" + flags.initial_cluster_state + "')";
   }
-  // A joining member was added with the URLs that --initial-cluster has, so it uses those, as etcd does.
   for (const InitialMember& member : configuration.initial_cluster) {
-    const bool joins = member.name == configuration.member.config.name && !configuration.starts_new_cluster;
-    if (joins) configuration.advertise_peer_urls = member.peer_urls;
+    if (member.name != configuration.member.config.name) continue;
+    // A joining member was added with the URLs that --initial-cluster has, so it uses those, as etcd does.
+    if (!configuration.starts_new_cluster) configuration.advertise_peer_urls = member.peer_urls;
+    if (member.peer_urls != configuration.advertise_peer_urls &&
+        net::match_urls(member.peer_urls, configuration.advertise_peer_urls, nullptr) != net::UrlMatch::different)
+      configuration.member.other_spelling = member.peer_urls;
   }
   return check_self(configuration);
 }

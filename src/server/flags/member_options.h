@@ -53,6 +53,9 @@ struct MemberOptions {
   std::vector<ListenAddress> metrics_addresses;
   std::vector<ListenAddress> peer_addresses;
   std::vector<std::string> peer_urls;  ///< As advertised.
+  /// This member's URLs in --initial-cluster, if the only mistake in the flags of a first start is that they differ
+  /// from the advertised ones. That is no mistake if both resolve to the same addresses.
+  std::vector<std::string> other_spelling;
   MetricsDetail metrics_detail = MetricsDetail::basic;
   Tuning tuning;
 };

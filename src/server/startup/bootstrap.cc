@@ -6,6 +6,7 @@
 #include "core/base/sha1.h"
 #include "core/base/text.h"
 #include "core/replica/stored/member_id.h"
+#include "net/peer/url_match.h"
 #include "server/flags/initial_cluster.h"
 
 namespace metastore::server {
@@ -52,15 +53,29 @@ bool contradicts(const net::Roster& roster, const net::PeerIdentity& self, const
   return roster.from.cluster == self.cluster && !listed.empty() && std::ranges::none_of(listed, is_self);
 }
 
+bool resolve_own_urls(Configuration& configuration, port::Network& network) {
+  std::vector<std::string>& spelling = configuration.member.other_spelling;
+  const net::UrlMatch match = net::match_urls(spelling, configuration.advertise_peer_urls, &network);
+  if (spelling.empty() || match != net::UrlMatch::same) return spelling.empty() || match == net::UrlMatch::different;
+  configuration.advertise_peer_urls = std::exchange(spelling, {});
+  configuration.bootstrap_mistake.clear();
+  return true;
+}
+
 std::optional<LogLine> ignored_flags(const Configuration& configuration, MemberId self, ClusterId cluster,
-                                     const Members& members) {
+                                     const Members& members, port::Network* network) {
   if (configuration.discovery.is_wanted()) {
     return LogLine{LogLevel::info, "skipped discovery, since the member is already initialized", {}};
   }
   if (!configuration.has_bootstrap_flags) return std::nullopt;
   const Member* const member = members.find(self);
-  std::string difference = configuration.bootstrap_mistake;
-  if (difference.empty() && member != nullptr && !is_at(member->peer_urls, configuration.advertise_peer_urls)) {
+  const net::UrlMatch match = member == nullptr
+                                  ? net::UrlMatch::same
+                                  : net::match_urls(member->peer_urls, configuration.advertise_peer_urls, network);
+  std::string difference = configuration.member.other_spelling.empty() ? configuration.bootstrap_mistake : "";
+  // This start does not wait for names, and they may be equal.
+  const bool is_certain = !difference.empty() || match == net::UrlMatch::different || match == net::UrlMatch::same;
+  if (difference.empty() && match != net::UrlMatch::same) {
     difference = "the other members call this one at " + joined(member->peer_urls) + ", not at " +
                  joined(configuration.advertise_peer_urls) +
                  ", unless a recent 'member update' has changed that. If it has moved without one, listen at the new "
@@ -70,7 +85,7 @@ std::optional<LogLine> ignored_flags(const Configuration& configuration, MemberI
     difference = "--initial-cluster and --initial-cluster-token are not those that this cluster began with";
   }
   if (difference.empty()) return std::nullopt;
-  return LogLine{LogLevel::warn,
+  return LogLine{is_certain ? LogLevel::warn : LogLevel::info,
                  "ignored the flags of a first start, since the member is already initialized",
                  {{"difference", std::move(difference)}}};
 }

@@ -22,9 +22,15 @@ std::vector<Peer> listed_at(const net::Roster& roster, const std::vector<std::st
 /// Whether the roster is of the cluster of `self`, and has another member or another directory at these URLs.
 bool contradicts(const net::Roster& roster, const net::PeerIdentity& self, const std::vector<std::string>& urls);
 
+/// How long a first start waits for the addresses of its own names, which may appear after the process. As in etcd.
+inline constexpr Duration resolving_time = Duration::seconds(30);
+/// If the other spelling of this member's URLs resolves to the advertised addresses, it takes their place, and the
+/// bootstrap flags have no mistake. Returns false while a name has no address, and never waits for one.
+bool resolve_own_urls(Configuration& configuration, port::Network& network);
+
 /// A member with data ignores the bootstrap flags. Returns a log line if they differ from the data.
 std::optional<LogLine> ignored_flags(const Configuration& configuration, MemberId self, ClusterId cluster,
-                                     const Members& members);
+                                     const Members& members, port::Network* network);
 
 }  // namespace metastore::server
 

@@ -6,12 +6,15 @@
 #include <utility>
 #include <vector>
 
+#include "net/network_asio.h"
 #include "net/tls/self_signed_openssl.h"
 #include "net/worker_asio.h"
+#include "server/client/blocking_client_asio.h"
 #include "server/discovery/discovery_asio.h"
 #include "server/flags/initial_cluster.h"
 #include "server/metrics/metrics.h"
 #include "server/startup/absent_member.h"
+#include "server/startup/bootstrap.h"
 #include "storage/posix/files_posix.h"
 #include "storage/whole_files.h"
 
@@ -125,6 +128,18 @@ Result<Configuration, std::string> discover(const Configuration& configuration, 
   if (!found) return found.error();
   ports.logger.log({{LogLevel::info, "discovery joined cluster successfully", {{"cluster", found.value().members}}}});
   return with_members(configuration, found.value().members, found.value().self);
+}
+
+void await_own_urls(Configuration& configuration, port::Logger& progress) {
+  net::LoopAsio loop;
+  net::NetworkAsio network(loop);
+  const Instant began = loop.now();
+  while (!resolve_own_urls(configuration, network) && loop.now() < began + resolving_time) {
+    const auto percent =
+        static_cast<std::uint64_t>((loop.now() - began).milliseconds() * 100 / resolving_time.milliseconds());
+    progress.log({{LogLevel::info, "waiting for the addresses of the peer URLs", {{"percent", percent}}}});
+    run_for(loop, Duration::milliseconds(50));
+  }
 }
 
 Status<std::string> wait_for(const Startup& startup, const MemberOptions& options, net::LoopAsio& loop,

@@ -31,6 +31,9 @@ void set_addresses(const Configuration& configuration, const Encryption& encrypt
 Result<Configuration, std::string> discover(const Configuration& configuration, net::LoopAsio& loop,
                                             const net::TlsPorts& ports);
 
+/// For a command without a loop: repeats resolve_own_urls() for as long as a first start does.
+void await_own_urls(Configuration& configuration, port::Logger& progress);
+
 /// Runs the loop until `startup` is done, and answers probes while it listens. `options` has the addresses.
 Status<std::string> wait_for(const Startup& startup, const MemberOptions& options, net::LoopAsio& loop,
                              port::Network& plain);

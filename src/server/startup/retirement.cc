@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/host/port/remedy.h"
+#include "net/peer/url_match.h"
 #include "server/startup/bootstrap.h"
 #include "server/startup/directory.h"
 #include "storage/marks.h"
@@ -55,17 +56,26 @@ port::StorageStatus Retirement::mark(std::string_view path) {
 
 void Retirement::run() {
   const std::optional<net::Roster>& roster = link_->introduction();
-  if (roster && contradicts(*roster, link_->self(), urls_) && has_always_been_alone(ports_.host.replica(), token_))
+  const auto is_contradicted_at = [&](const auto& urls) { return roster && contradicts(*roster, link_->self(), urls); };
+  if ((is_contradicted_at(urls_) || is_contradicted_at(other_spelling_)) &&
+      has_always_been_alone(ports_.host.replica(), token_))
     return ports_.host.storage_failed(port::second_cluster_error());
   if (!rejoins()) return;
-  if (can_rejoin_ && is_refused()) {
+  if (can_rejoin() && is_refused()) {
     const port::StorageStatus marked = mark(storage::removed_path);
     const port::StorageError refused{"most voters have registered another data directory for this member",
                                      "nothing was changed. At its next start, --auto-rejoin asks them to replace it",
                                      port::StorageError::Kind::foreign};
     return ports_.host.storage_failed(marked ? refused : marked.error());
   }
-  if (is_damaged() && !std::exchange(is_checking_room_, true)) ports_.worker->submit(room_check_);
+  if (!is_damaged() || std::exchange(is_checking_room_, true)) return;
+  if (!can_rejoin()) return ask_for_replacement(port::StorageError{"--auto-rejoin needs the flags of a first start"});
+  ports_.worker->submit(room_check_);
+}
+
+bool Retirement::can_rejoin() const {
+  if (other_spelling_.empty()) return can_rejoin_;
+  return net::match_urls(urls_, other_spelling_, &ports_.network) == net::UrlMatch::same;
 }
 
 bool Retirement::is_damaged() const {
@@ -78,10 +88,7 @@ bool Retirement::is_refused() const {
          std::ssize(voters);
 }
 
-void Retirement::RoomCheck::run() {
-  room = owner.can_rejoin_ ? check_room(*owner.ports_.files, DirectoryState::Kind::damaged)
-                           : port::StorageError{"--auto-rejoin needs the flags of a first start"};
-}
+void Retirement::RoomCheck::run() { room = check_room(*owner.ports_.files, DirectoryState::Kind::damaged); }
 
 void Retirement::ask_for_replacement(const port::StorageStatus& room) {
   is_checking_room_ = false;

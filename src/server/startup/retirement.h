@@ -24,6 +24,7 @@ class Retirement final : public port::Supervisor, public port::Task {
   struct Ports {
     Host& host;
     port::Loop& loop;
+    port::Network& network;
     port::Files* files = nullptr;    ///< Null if nothing is stored.
     port::Worker* worker = nullptr;  ///< For `files`, while the member serves.
     port::Logger& logger;
@@ -31,7 +32,11 @@ class Retirement final : public port::Supervisor, public port::Task {
   };
 
   Retirement(const MemberOptions& options, const Ports& ports)
-      : ports_(ports), urls_(options.peer_urls), token_(options.token), can_rejoin_(options.can_rejoin) {}
+      : ports_(ports),
+        urls_(options.peer_urls),
+        other_spelling_(options.other_spelling),
+        token_(options.token),
+        can_rejoin_(options.can_rejoin) {}
   ~Retirement() override { ports_.loop.cancel(*this); }
 
   /// `scrub`: null if nothing is stored.
@@ -55,6 +60,8 @@ class Retirement final : public port::Supervisor, public port::Task {
   };
 
   bool rejoins() const { return ports_.host.replica().config().replaces_members; }
+  /// Whether the flags would do for a first start, as far as the lookups that Startup has begun can tell.
+  bool can_rejoin() const;
   bool is_damaged() const;
   /// Whether a majority of its voters refuse its data directory. It can then never serve.
   bool is_refused() const;
@@ -63,6 +70,7 @@ class Retirement final : public port::Supervisor, public port::Task {
 
   const Ports ports_;
   const std::vector<std::string> urls_;
+  const std::vector<std::string> other_spelling_;
   const TokenHash token_;
   const bool can_rejoin_;
   const storage::Scrub* scrub_ = nullptr;

@@ -22,15 +22,6 @@ constexpr Duration silence_time = Duration::seconds(15);
 
 Decision wait_for(std::string why) { return {StartOutcome::wait, std::move(why)}; }
 
-std::vector<std::string> urls_of_others(const Configuration& flags) {
-  std::vector<std::string> urls;
-  for (const InitialMember& member : flags.initial_cluster) {
-    if (member.name != flags.member.config.name)
-      urls.insert(urls.end(), member.peer_urls.begin(), member.peer_urls.end());
-  }
-  return urls;
-}
-
 bool bootstraps_alone(const Configuration& flags) {
   return flags.starts_new_cluster && flags.initial_cluster.size() == 1;
 }
@@ -43,6 +34,11 @@ bool may_be_second_cluster(const Configuration& flags, const net::PeerIdentity& 
 
 std::string describe_self(const Configuration& flags) {
   return flags.member.config.name + " at " + joined(flags.advertise_peer_urls);
+}
+
+Decision wait_for_names(const Configuration& flags) {
+  return wait_for("the addresses of " + joined(flags.advertise_peer_urls) + " and " +
+                  joined(flags.member.other_spelling) + ", to compare them");
 }
 
 Decision already_bootstrapped(const Configuration& flags, MemberId id) {
@@ -113,7 +109,7 @@ Decision join_at_once(const Configuration& flags, std::optional<net::Roster> ros
   if (listed.empty()) {
     return refusal("error validating peerURLs: the cluster has no member with the peer URLs " +
                    joined(flags.advertise_peer_urls) +
-                   "; add it with 'member add', or correct --initial-advertise-peer-urls");
+                   "; add it with 'member add', or write its URLs in --initial-cluster as 'member list' shows them");
   }
   const Peer& self = listed.front();
   if (self.data_id.is_known()) return already_bootstrapped(flags, self.id);
@@ -151,6 +147,7 @@ Decision decide_at_once(const Situation& situation) {
   const auto roster = answers.rosters.empty() ? std::nullopt : std::optional(answers.rosters.front());
   if (directory.kind == DirectoryKind::damaged) return refusal(directory.fault.message(), RefusalCause::directory);
   if (directory.kind != DirectoryKind::empty) return run_on_data(situation, roster);
+  if (answers.lacks_own_address) return wait_for_names(flags);
   if (!flags.bootstrap_mistake.empty()) return refusal(flags.bootstrap_mistake);
   if (flags.member.forces_new_cluster && !bootstraps_alone(flags)) return forced_without_data();
   return flags.starts_new_cluster ? bootstrap_at_once(flags, roster) : join_at_once(flags, roster);
@@ -329,6 +326,7 @@ Decision decide_by_listening(const Situation& situation) {
   // The word of peers holds only while they repeat it.
   if (directory.kind == DirectoryKind::removed && support_of(situation) >= 0)
     return has_listened ? Decision{StartOutcome::run} : wait_for("answers of other members");
+  if (answers.lacks_own_address) return wait_for_names(flags);
   if (!flags.bootstrap_mistake.empty())
     return refusal(directory.reason() +
                    ", and --auto-rejoin needs the flags of a first start: " + flags.bootstrap_mistake);
@@ -343,6 +341,15 @@ Decision refusal(std::string why, RefusalCause cause) {
   return {.outcome = StartOutcome::refuse, .why = std::move(why), .cause = cause};
 }
 
+std::vector<std::string> urls_of_others(const Configuration& flags) {
+  std::vector<std::string> urls;
+  for (const InitialMember& member : flags.initial_cluster) {
+    if (member.name != flags.member.config.name)
+      urls.insert(urls.end(), member.peer_urls.begin(), member.peer_urls.end());
+  }
+  return urls;
+}
+
 bool rejoins(const Configuration& flags) {
   return flags.member.config.replaces_members && !flags.member.forces_new_cluster;
 }
@@ -350,7 +357,8 @@ bool rejoins(const Configuration& flags) {
 bool listens(const Configuration& flags, const DirectoryState& directory) {
   if (!flags.member.config.replaces_members) return false;
   if (flags.member.forces_new_cluster) return directory.kind == DirectoryKind::empty && bootstraps_alone(flags);
-  if (directory.kind == DirectoryKind::removed) return flags.bootstrap_mistake.empty();
+  if (directory.kind == DirectoryKind::removed)
+    return flags.bootstrap_mistake.empty() || !flags.member.other_spelling.empty();
   return directory.kind != DirectoryKind::sound || may_be_second_cluster(flags, directory.owner);
 }
 

@@ -31,7 +31,8 @@ struct Answers {
   /// On the request with the present data id. None: no member has called for it.
   std::optional<RejoinVerdict> verdict;
   MemberId verdict_for;
-  Duration listened;  ///< How long the process has listened at its peer URL.
+  bool lacks_own_address = false;  ///< resolve_own_urls() may still succeed.
+  Duration listened;               ///< How long the process has listened at its peer URL.
 };
 
 struct Situation {
@@ -71,6 +72,7 @@ struct Decision {
 
 Decision refusal(std::string why, RefusalCause cause = RefusalCause::other);
 
+std::vector<std::string> urls_of_others(const Configuration& flags);
 /// Whether --auto-rejoin applies to a directory with files.
 bool rejoins(const Configuration& flags);
 /// Whether the process listens at its peer URL and may wait. Otherwise it makes one inquiry at most.

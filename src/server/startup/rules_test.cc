@@ -30,6 +30,9 @@ struct Case {
   Case& existing() { return flags.starts_new_cluster = false, *this; }
   Case& alone() { return flags.initial_cluster.resize(1), *this; }
   Case& mistaken() { return flags.bootstrap_mistake = "no such name", *this; }
+  Case& unresolved() {
+    return flags.member.other_spelling = {"http://m1:1"}, answers.lacks_own_address = true, mistaken();
+  }
   Case& after(int seconds) { return answers.listened = Duration::seconds(seconds), *this; }
   Case& promised(bool has_asked) { return directory.promise = {DataId(99), has_asked}, *this; }
   Case& holds(DirectoryState::Kind kind, const port::StorageError& fault = {}) {
@@ -99,6 +102,7 @@ std::vector<Row> rows() {
   return {
       {1, Case().sound(), run},
       {1, Case().sound().existing().mistaken().is_listed_with_other_data(), run},
+      {1, Case().sound().unresolved(), run},
       {1, flag().sound().is_listed_with_other_data(), run},
       {1, flag().alone().restored().is_listed_with_other_data(), run},
       {2, Case().sound().forced().is_listed(), run},
@@ -114,6 +118,9 @@ std::vector<Row> rows() {
       {5, Case().holds(DirectoryState::Kind::outdated, port::outdated_error()), refuse, "older copy"},
       {6, Case().mistaken(), refuse, "no such name"},
       {6, flag().damaged().mistaken(), refuse, "a bad sector, and --auto-rejoin needs the flags of a first start"},
+      {6, Case().unresolved(), wait, "the addresses of http://127.0.0.1:1 and http://m1:1"},
+      {6, flag().damaged().unresolved(), wait, "the addresses of"},
+      {6, flag().removed().unresolved().is_not_listed(), wait, "the addresses of"},
       {7, Case(), bootstrap},
       {7, Case().alone().forced(), bootstrap},
       {7, Case().is_listed_anew(), bootstrap},
@@ -133,6 +140,7 @@ std::vector<Row> rows() {
       {11, flag().removed().after(2), run},
       {11, flag().removed().is_not_listed().is_listed().after(2), run},
       {11, flag().removed().mistaken(), run},
+      {11, flag().removed().unresolved().after(2), run},
       {11, flag().removed().hears_lone_member().after(2), run},
       {12, flag().without_log().is_listed_elsewhere(), wait, "its own volume"},
       {12, flag().damaged().is_listed_elsewhere(), wait, "its own volume"},
@@ -239,7 +247,7 @@ TEST_CASE("a member with data ignores the bootstrap flags, and logs a difference
   Members members;
   members.restore({.id = initial.self, .name = "m1", .peer_urls = {url(1)}});
   const auto difference = [&] {
-    const auto line = ignored_flags(flags, initial.self, initial.cluster, members);
+    const auto line = ignored_flags(flags, initial.self, initial.cluster, members, nullptr);
     return line ? get_as<std::string>(line->fields.at(0).value) : "";
   };
   CHECK(difference().empty());

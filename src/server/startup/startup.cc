@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "net/peer/url_match.h"
 #include "server/startup/bootstrap.h"
 
 namespace metastore::server {
@@ -38,9 +39,9 @@ Startup::Startup(Configuration flags, DirectoryState directory, const StartupPor
 void Startup::begin() {
   has_ended_ = false;
   ports_.loop.run_soon(*this);
-  if (!listens()) return;
   looks_at_ = began_ = ports_.loop.now();
   logs_at_ = began_ + before_first_line;
+  if (!listens()) return;
   last_outline_ = outline_ = outline_of(ports_.files);
   if (const Status<Decision> status = listen(); !status) return end(status.error());
   if (directory_.kind == DirectoryState::Kind::sound) return;
@@ -65,11 +66,16 @@ Status<Decision> Startup::listen() {
 
 void Startup::run() {
   if (has_ended_) return;
+  resolve_own_urls();
   if (!listens()) return ask_once();
   if (has_directory_changed()) return end(std::nullopt);
   for (const net::WaitingPort::Call& call : port_->take_calls()) on_call(call);
   for (Asker& asker : askers_) ask(asker);
   expire_answers();
+  std::vector<net::Roster> own = answers_.rosters;
+  std::erase_if(own,
+                [this](const net::Roster& roster) { return !answers_.own_clusters.contains(roster.from.cluster); });
+  take_spelling(own);
   ports_.loop.run_at(*this, ports_.loop.now() + between_inquiries);
   // Files that are being copied in must not pass for damaged ones.
   if (last_outline_ != outline_) return port_->ask_for({});
@@ -79,7 +85,22 @@ void Startup::run() {
   report(decision);
 }
 
+void Startup::resolve_own_urls() {
+  answers_.lacks_own_address =
+      !server::resolve_own_urls(flags_, ports_.networks.plain) && ports_.loop.now() < began_ + resolving_time;
+}
+
+void Startup::take_spelling(const std::vector<net::Roster>& rosters) {
+  if (directory_.kind == DirectoryState::Kind::sound || !flags_.bootstrap_mistake.empty()) return;
+  flags_.advertise_peer_urls =
+      net::spelling_in(rosters, flags_.advertise_peer_urls, urls_of_others(flags_), ports_.networks.plain);
+}
+
 void Startup::ask_once() {
+  if (const Decision decision = decide({flags_, directory_, answers_}); decision.outcome == StartOutcome::wait) {
+    ports_.loop.run_at(*this, ports_.loop.now() + between_inquiries);
+    return report(decision);
+  }
   const std::optional<net::PeerInquiry::Subject> subject = inquiry_of(flags_, directory_);
   if (subject && inquiry_ == nullptr) {
     port::Task& ended = *this;
@@ -87,6 +108,7 @@ void Startup::ask_once() {
     return;
   }
   if (inquiry_ != nullptr && inquiry_->roster()) answers_.rosters = {*inquiry_->roster()};
+  if (!flags_.starts_new_cluster) take_spelling(answers_.rosters);
   end(decide({flags_, directory_, answers_}));
 }
 

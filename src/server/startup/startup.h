@@ -60,6 +60,8 @@ class Startup final : private port::Task {
   /// Takes the new answers, and acts on the decision.
   void run() override;
   void ask_once();
+  void resolve_own_urls();
+  void take_spelling(const std::vector<net::Roster>& rosters);
   Status<Decision> listen();
   bool has_directory_changed();
   void ask(Asker& asker);
@@ -76,17 +78,19 @@ class Startup final : private port::Task {
   void end(std::optional<Decision> decision);
   MemberOptions options_of(const Decision& decision) const;
 
-  const Configuration flags_;
+  Configuration flags_;  ///< Its own URLs take the spelling that the cluster has.
   DirectoryState directory_;
   const StartupPorts ports_;
   Answers answers_;
   bool has_ended_ = false;
   std::optional<Decision> decision_;
   std::unique_ptr<net::PeerInquiry> inquiry_;  ///< The only one, unless it listens.
+  Instant began_;
+  std::string logged_;
+  Instant logs_at_;
 
   // While it listens.
-  Instant began_;
-  std::string outline_;       ///< Of the directory, at that time.
+  std::string outline_;       ///< Of the directory, at the beginning.
   std::string last_outline_;  ///< At the last look.
   Instant looks_at_;
   std::optional<net::WaitingPort> port_;
@@ -95,8 +99,6 @@ class Startup final : private port::Task {
   std::map<net::WaitingPort::Place, Heard> heard_;  ///< By the sender.
   Instant verdict_at_;
   bool can_boot_ = false;
-  std::string logged_;
-  Instant logs_at_;
 };
 
 }  // namespace metastore::server

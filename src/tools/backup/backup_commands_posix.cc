@@ -26,6 +26,7 @@
 #include "server/flags/initial_cluster.h"
 #include "server/startup/bootstrap.h"
 #include "server/startup/directory.h"
+#include "server/startup/networks_asio.h"
 #include "server/takeover/takeover_checks_posix.h"
 #include "storage/lmdb/engine_lmdb.h"
 #include "storage/posix/files_posix.h"
@@ -211,10 +212,11 @@ Printed run_migrate(const cli::Arguments& flags, const server::Configuration& co
 
 /// The member whose data directory is made or read. The server's code checks the flags that it has too. As in etcdutl,
 /// an empty value means the default.
-Result<server::Configuration, cli::Exit> configure_offline(cli::Arguments arguments) {
+Result<server::Configuration, cli::Exit> configure_offline(cli::Arguments arguments, ProgressLines& progress) {
   std::erase_if(arguments.given, [](const cli::Arguments::Given& one) { return one.value.empty(); });
   const server::Flags flags = server::read_flags(arguments, {}).value();
   Result<server::Configuration, cli::Exit> member = server::configure(flags);
+  if (member) server::await_own_urls(member.value(), progress);
   if (member && !member.value().bootstrap_mistake.empty())
     return cli::bad_configuration(member.value().bootstrap_mistake);
   if (!member || flags.given.contains("data-dir")) return member;
@@ -241,7 +243,7 @@ cli::Exit run_backup_command(cli::Arguments& arguments) {
   if (arguments.has("mark-compacted") && arguments.has("bump-revision") &&
       arguments.is_on("mark-compacted") != (arguments.number("bump-revision") > 0))
     return arguments.refuse("--mark-compacted is required if --bump-revision > 0, and not allowed otherwise");
-  const Result<server::Configuration, cli::Exit> configuration = configure_offline(arguments);
+  const Result<server::Configuration, cli::Exit> configuration = configure_offline(arguments, progress);
   if (!configuration) return configuration.error();
   const auto run = command == "restore"   ? run_restore
                    : command == "migrate" ? run_migrate

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -142,6 +143,9 @@ class Network {
   /// `host` is an IP address or a name. The addresses of a name race each other, and no attempt waits for the lookup of
   /// another one. There is no timeout; the caller cancels the attempt.
   virtual std::unique_ptr<ConnectAttempt> connect(std::string_view host, int port, Connector& connector) = 0;
+  /// The IP addresses of a host, each in one spelling. It never waits: the result is that of the last lookup, and a
+  /// call may begin the next one. None until the first one has ended. Without name servers, a host stands for itself.
+  virtual std::optional<std::vector<std::string>> addresses_of(const std::string& host) { return std::vector{host}; }
   /// For metrics. Empty without TLS.
   virtual std::vector<CertificateExpiry> expiries() const { return {}; }
 };
