@@ -57,6 +57,7 @@ foreach name, tools : {'3.4': [], '3.7': current_etcd}
   test('drift, etcd ' + name, python_test, args: [files('drift_test.py'), tools], kwargs: suite, depends: metastore)
   test('swaps, etcd ' + name, python_test, args: [files('swap_test.py'), tools], kwargs: ecosystem, depends: metastore)
 endforeach
+test('settings', python_test, args: [files('settings_test.py'), current_etcd], kwargs: ecosystem, depends: metastore)
 test('lists', python_test, args: files('lists_test.py'), kwargs: quick, depends: [metastore, grpc_client])
 test('metrics', python_test, args: files('metrics_test.py'), kwargs: quick, depends: metastore)
 test('broken machine', python_test, args: files('broken_machine_test.py'), kwargs: slow,
