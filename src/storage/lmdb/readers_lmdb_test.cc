@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -117,7 +118,19 @@ void break_mapped_page(const void* place) {
   ::close(empty);
 }
 
-TEST_CASE_FIXTURE(LargeRecords, "a page that cannot be read is an error, and no signal") {
+TEST_CASE("a page that cannot be read raises no signal") {
+  const pid_t child = ::fork();
+  if (child == 0) {
+    catch_map_faults();
+    const void* const page = ::mmap(nullptr, 1, PROT_READ, MAP_SHARED, ::memfd_create("empty", 0), 0);
+    ::_exit(touch_pages({static_cast<const char*>(page), 1}));
+  }
+  int status = 0;
+  REQUIRE(::waitpid(child, &status, 0) == child);
+  CHECK((WIFEXITED(status) && WEXITSTATUS(status) == EIO));
+}
+
+TEST_CASE_FIXTURE(LargeRecords, "each kind of row reports a page that cannot be read") {
   put(6, 6);
   const NumberKey key(at(6));
   RowWriter long_row;
