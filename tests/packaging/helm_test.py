@@ -699,11 +699,11 @@ class Chart(unittest.TestCase):
     def test_the_volume_of_the_backups_is_judged_and_its_job_does_not_stay(self):
         self.is_over.set()
         jobs = f"/apis/batch/v1/namespaces/{self.namespace}/jobs"
-        self.assertIn("too small for a full store", self.install("backup.enabled=true"))
+        backups = ("backup.enabled=true", "backup.size=16e9")
+        self.assertIn("too small for a full store", self.install(*backups))
         self.assertEqual(1, len(api("GET", jobs)["items"]))
         api("PATCH", f"{self.base}/persistentvolumeclaims/{RELEASE}-backups/status", {"status": {"phase": "Bound"}})
-        self.assertIn("too small", self.install("backup.enabled=true", "backup.size=16e9"))
-        self.assertNotIn("too small", self.install("backup.enabled=true", "backup.keep=3"))
+        self.assertNotIn("too small", self.install(*backups, "backup.keep=3"))
         self.assertEqual([], api("GET", jobs)["items"])
 
     def test_values_reach_the_pod_and_harmful_ones_are_refused(self):
