@@ -68,7 +68,9 @@ class LogSalvager {
   }
   bool take(const raft::Mark& mark) {
     log.reached = std::max(log.reached, mark.index);
-    if (mark.index >= last_seen_) is_linked_ = mark.term == term_at(mark.index);
+    // Whatever the log held before, the entry that directly follows the checkpoint's mark continues it.
+    const bool awaits_first = mark.index == checkpoint_.index && log.entries.empty();
+    if (mark.index >= last_seen_ || awaits_first) is_linked_ = mark.term == term_at(mark.index);
     if (mark.index == checkpoint_.index && mark.term == checkpoint_.term) log.has_mark = true;
     return true;
   }

@@ -50,5 +50,14 @@ TEST_CASE("damage before the checkpoint loses nothing, and damage behind it ends
   CHECK(log.reached == LogIndex(7));
 }
 
+TEST_CASE("the entries behind a snapshot are salvaged, also if it has replaced a longer log") {
+  Written written({{write_of(1, {entry(2, 2, "a"), entry(2, 3, "b"), entry(2, 4, "c")}, state_of(2, 0, 1))}});
+  const raft::Mark snapshot{LogIndex(2), Term(3), {.voters = {MemberId(11), MemberId(12)}}};
+  std::vector writes{write_of(2, {}, state_of(4, 0, 2)), write_of(3, {entry(4, 3, "d")}, {})};
+  writes.front().mark = snapshot;
+  REQUIRE(recover_in(written.files).wal->append(writes).ok());
+  CHECK(salvage_log(written.files, wal_directory, snapshot).value().entries == writes.back().append);
+}
+
 }  // namespace
 }  // namespace metastore::storage::log_salvage_test

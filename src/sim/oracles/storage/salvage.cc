@@ -32,11 +32,8 @@ struct WrittenLog {
     } else if (const auto* mark = get_if<raft::Mark>(&record)) {
       marks[{mark->index, mark->term}] = number;
       if (!last.empty() && (mark->index < last.begin()->first || term_at(mark->index) == mark->term)) return;
-      const bool replaces = !last.empty() && mark->index < last.rbegin()->first;
-      if (replaces) replacements.push_back(number);
-      last.clear();
-      // Otherwise the salvage cannot know which log the next entry continues.
-      if (!replaces) last[mark->index] = {{.term = mark->term, .index = mark->index}, Term(), number};
+      if (!last.empty() && mark->index < last.rbegin()->first) replacements.push_back(number);
+      last = {{mark->index, {{.term = mark->term, .index = mark->index}, Term(), number}}};
     }
   }
   Term term_at(LogIndex index) const { return last.contains(index) ? last.at(index).entry.term : Term(); }
