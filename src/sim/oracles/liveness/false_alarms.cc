@@ -7,6 +7,8 @@ namespace metastore::sim {
 
 void FalseAlarmOracle::on_input(const Input& input) {
   now_ = input.now;
+  // It stops listening. A bulk connection to a peer that does not listen either can then break for good.
+  if (has_undialable_member_ && holds_alternative<Stopping>(input.event)) may_drop_large_packets_ = true;
   if (const auto* link = get_if<LinkChanged>(&input.event)) is_blocked_here_[link->peer] = link->is_blocked;
   if (const auto* envelope = get_if<Envelope>(&input.event)) {
     if (const auto* echo = get_if<raft::AppendReply>(&envelope->message)) answered_in_ = echo->term;

@@ -13,7 +13,8 @@ namespace metastore::sim {
 
 class FalseAlarmOracle {
  public:
-  explicit FalseAlarmOracle(bool may_drop_large_packets = false) : may_drop_large_packets_(may_drop_large_packets) {}
+  explicit FalseAlarmOracle(bool may_drop_large_packets = false, bool has_undialable_member = false)
+      : may_drop_large_packets_(may_drop_large_packets), has_undialable_member_(has_undialable_member) {}
 
   void on_input(const Input& input);
   /// Returns what is wrong, or "".
@@ -25,6 +26,7 @@ class FalseAlarmOracle {
   bool loses_large_messages(Duration timeout) const;
 
   bool may_drop_large_packets_;
+  bool has_undialable_member_;
   // By the member's clock.
   Instant now_;
   Instant peer_served_at_;

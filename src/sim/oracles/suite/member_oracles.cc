@@ -78,7 +78,7 @@ void MemberOracles::on_booted(const MemberSettings& settings, std::uint64_t boot
       ChangeOracle(subject_.id, Duration::milliseconds(static_cast<std::int64_t>(settings.limits.peer_settled_ms)));
   streams_expired_ += streams_.expired();
   streams_ = StreamOracle();
-  false_alarms_ = FalseAlarmOracle(subject_.plan.ends_with_sickness);
+  false_alarms_ = FalseAlarmOracle(subject_.plan.ends_with_sickness, subject_.plan.undialable > 0);
   hashes_asked_.clear();
   refusals_.emplace(subject_.replica(), subject_.plan.origin != nullptr);
   leaderless_.on_boot(settings.election_timeout, settings.heartbeat_interval);
