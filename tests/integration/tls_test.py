@@ -157,7 +157,8 @@ class Tls(unittest.TestCase):
                 ([f"--cert-file={empty}"], "empty.pem has no certificate in PEM format"),
                 ([f"--key-file={self.ca.path('client.key')}"], "client.key is not the key of"),
                 ([f"--trusted-ca-file={empty}"], "empty.pem has no certificate in PEM format"),
-                ([f"--client-crl-file={self.ca.path('client.key')}"], "is no list of revoked certificates"),
+                ([f"--trusted-ca-file={self.ca.path('ca.pem')}", f"--client-crl-file={self.ca.path('client.key')}"],
+                 "is no list of revoked certificates"),
                 (["--cipher-suites=NONE"], 'unexpected TLS cipher suite "NONE"')):
             member = Server(METASTORE, [*self.ca.flags("server"), *flags])
             member.client_scheme = "https"
