@@ -36,8 +36,8 @@ class JsonText {
   }
   /// An array of numbers and strings.
   void row(std::string_view name, const auto&... items) {
-    const Overloaded write{[this](std::integral auto item) { number({}, item); },
-                           [this](std::string_view item) { string({}, item); }};
+    const Overloaded write{[&](std::integral auto item) { number({}, item); },
+                           [&](std::string_view item) { string({}, item); }};
     array(name, [&] { (write(items), ...); });
   }
   /// An array of objects.
