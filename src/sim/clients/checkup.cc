@@ -199,7 +199,7 @@ void Checkup::check_probes() {
   probes_.remove_if([&](const Probe& probe) {
     const bool is_evicted = probe.has_failed() && probe.line().starts_with("snapshot") &&
                             probe.answer().ends_with(text(ErrorCode::leader_changed)) &&
-                            member().replica().config().limits.clients_bytes_max < backup_pool_bytes_min;
+                            member().subject().limits.clients_bytes_max < backup_pool_bytes_min;
     if (is_evicted && awaited_ == &probe) awaited_ = nullptr;
     return is_evicted;
   });

@@ -114,7 +114,7 @@ void StallingClients::add_client() {
   ClientTransport& transport = transports_.of(member_);
   const Duration patience = std::max(leaves_at_ - now, Duration::seconds(1));
   Line& line = *lines_.emplace_back(std::make_unique<Line>(transport, stall, patience));
-  const Limits& limits = machine().replica().config().limits;
+  const Limits& limits = machine().subject().limits;
   transport.on_unlisted(limits.clients_bytes_max);
   const std::uint64_t bytes = limits.clients_bytes_max / draw_scaled(prng_, 2, 12);
   const auto calls_of = [bytes](std::uint64_t call_bytes) {

@@ -1,5 +1,7 @@
 #include "sim/cluster/flags.h"
 
+#include <algorithm>
+
 #include "sim/oracles/archive/archive_disk.h"
 #include "sim/plan/origin.h"
 
@@ -34,6 +36,8 @@ server::MemberOptions options_of(const Plan& plan, const MemberSettings& setting
   options.config.watch_progress_interval = plan.watch_progress_interval;
   options.config.limits = settings.limits;
   if (start.machine == plan.tuning.large_machine) options.config.limits.memory_bytes_max *= 16;
+  if (const Limit inflated = plan.tuning.inflated_limit)
+    options.config.limits.*inflated = std::min(settings.limits.*inflated * 1'000, no_bound);
   options.sessions.limits = options.config.limits;
   options.config.quota_bytes = plan.quota_bytes;
   options.config.retention = {.period = plan.retention_period, .revisions = plan.retention_revisions};

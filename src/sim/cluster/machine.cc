@@ -110,6 +110,8 @@ Status<server::BootError> Machine::boot_member(const server::MemberOptions& opti
   subject_.is_on_own_disk = disks_.is_on_own_disk();
   subject_.is_corrupt = disks_.is_corrupt();
   subject_.member = member_.get();
+  subject_.limits = replica().config().limits;
+  if (const Limit inflated = around_.plan.tuning.inflated_limit) subject_.limits.*inflated = settings.limits.*inflated;
   subject_.network = &around_.network;
   subject_.loop = loop_.get();
   subject_.files = &files();

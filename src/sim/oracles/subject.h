@@ -42,14 +42,12 @@ struct Subject {
   const LoopSim* loop = nullptr;  ///< The member's own clock.
   const FilesSim* files = nullptr;
   WorkerView workers = {};
+  Limits limits = {};         ///< As the plan says. The member itself may have an inflated one.
   Instant steady_since = {};  ///< Its boot, or the end of its last pause.
 
   const Replica& replica() const { return member->replica(); }
   /// The least memory that the plan leaves for requests, and for responses.
-  std::uint64_t pool_bytes_min() const {
-    const Limits& limits = replica().config().limits;
-    return std::min(limits.clients_bytes_max, limits.memory_bytes_max / 32);
-  }
+  std::uint64_t pool_bytes_min() const { return std::min(limits.clients_bytes_max, limits.memory_bytes_max / 32); }
   /// Whether clients can fill it.
   bool has_small_budget() const { return pool_bytes_min() < no_bound / 32; }
 };

@@ -52,6 +52,8 @@ void visit_tuning(AnyTuning& tuning, Field&& field) {
   field("defragments_at_start", "members defragment when they start", tuning.defragments_at_start);
   field("max_learners", "`--max-learners`", tuning.max_learners);
   field("large_machine", "the machine that has 16 times the memory limit; 0: none", tuning.large_machine);
+  field("inflated_limit", "the name of a limit of which members get a thousand times what the oracles are told",
+        tuning.inflated_limit);
   field("avoid_sick_members", "`--avoid-sick-members`", tuning.avoids_sick_members);
   field("initial_root_password", "`--initial-root-password-file`; needs users and sockets", tuning.has_root_password);
   field("auto_rejoin", "`--auto-rejoin`", tuning.rejoins);
@@ -213,6 +215,7 @@ std::string setting_text(Number number) {
 }
 
 std::string setting_text(Duration duration) { return duration_text(duration); }
+std::string setting_text(Limit limit) { return std::string(limit == nullptr ? "none" : name(limit)); }
 std::string setting_text(const std::vector<mvcc::QuotaRule>& rules) {
   std::string text;
   for (const mvcc::QuotaRule& rule : rules) {
@@ -258,6 +261,12 @@ struct Reader {
     std::uint32_t drawn = place ? 1 : 0;
     number(name, drawn);
     place = drawn != 0;
+  }
+  void operator()(std::string_view name, Limit& place) {
+    const auto text = take(name);
+    if (!text) return;
+    place = limit_named(*text);
+    if (setting_text(place) != *text) wrong = std::string(name);
   }
   void operator()(std::string_view name, Duration& place) {
     const auto text = take(name);

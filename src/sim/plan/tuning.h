@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/mvcc/quota_rule.h"
 
@@ -40,6 +41,7 @@ struct Tuning {
   bool defragments_at_start = false;
   std::uint64_t max_learners = 1;
   std::uint64_t large_machine = 0;    ///< The machine that has 16 times the memory limit. Not drawn.
+  Limit inflated_limit = nullptr;     ///< Members get a thousand times its value. Not drawn.
   bool rejoins = false;               ///< --auto-rejoin
   std::uint64_t without_rejoin = 0;   ///< The machine that lacks this flag whenever it has data. Not drawn.
   std::uint64_t stale_flags = 0;      ///< The machine whose --initial-cluster names only itself after its first boot.

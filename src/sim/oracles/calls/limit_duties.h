@@ -49,7 +49,7 @@ class LimitDutyOracle {
     std::optional<Aging> aging;
   };
 
-  const Limits& limits() const { return subject_.replica().config().limits; }
+  const Limits& limits() const { return subject_.limits; }
   /// These two return the limit that must refuse it, or null. `allowance` multiplies the limits of entries.
   Limit limit_of_write(std::uint64_t allowance) const;
   Limit limit_of_request(const ClientRequest& request) const;

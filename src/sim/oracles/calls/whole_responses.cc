@@ -91,7 +91,7 @@ void WholeResponseOracle::on_end(RequestId id, std::optional<ErrorCode> error) {
     const std::uint64_t pinned =
         is_backup ? store.freed_bytes() - freed_before : store.unfreed_bytes() + store.freed_bytes() - freed_bytes_;
     ++given_up_;
-    if (pinned > subject_.replica().config().limits.pinned_bytes_max) return;
+    if (pinned > subject_.limits.pinned_bytes_max) return;
     if (pressure_.may_be_full(12) && pinned > subject_.plan.limits.memory_bytes_max / 32) return;
     return fail(id, "is given up, although it pins " + std::to_string(pinned) + " bytes at most");
   }

@@ -68,7 +68,7 @@ void CostOracle::check_checkpoint(const Checkpoint& checkpoint) {
   const auto intervals = static_cast<std::uint64_t>((subject_.loop->now() - *engine.since).nanoseconds() /
                                                     config().checkpoint_interval.nanoseconds());
   const std::uint64_t due = engine.demands + std::min(intervals, engine.applying_turns) +
-                            weight / config().limits.checkpoint_bytes +
+                            weight / subject_.limits.checkpoint_bytes +
                             (records == 0 ? 0 : weight / entry_head_bytes / records);
   demand(++engine.checkpoints, 2 * due, "checkpoints");
   // Each checkpoint has the applied index. Users, roles and members are written whole.
@@ -77,7 +77,7 @@ void CostOracle::check_checkpoint(const Checkpoint& checkpoint) {
 }
 
 std::uint64_t CostOracle::syncs_for(std::uint64_t bytes) const {
-  return 2 * bytes / config().limits.wal_batch_bytes_max + 8 * bytes / config().limits.wal_segment_bytes;
+  return 2 * bytes / subject_.limits.wal_batch_bytes_max + 8 * bytes / subject_.limits.wal_segment_bytes;
 }
 
 void CostOracle::check_syncs(const Effects& effects) {

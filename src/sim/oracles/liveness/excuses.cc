@@ -82,7 +82,7 @@ std::string_view ExcuseOracle::check_queues(const Effects& effects) {
   const MessageFaultRates& faults = subject_.plan.peers.messages;
   if (faults.late_permille + faults.repeated_permille > 0) return {};
   const net::PeerLink& link = subject_.member->peer_link();
-  const Limits& limits = subject_.replica().config().limits;
+  const Limits& limits = subject_.limits;
   const bool has_overflowed =
       std::exchange(overflowed_, link.counts().messages_overflowed) < link.counts().messages_overflowed;
   const bool had_room = queued_bytes_ <= std::min(limits.peer_urgent_bytes_max, limits.peer_bulk_bytes_max);
@@ -93,7 +93,7 @@ std::string_view ExcuseOracle::check_queues(const Effects& effects) {
 
 std::string_view ExcuseOracle::check_snapshots(const ReplicaStatus& status, const Effects& effects) {
   const Replica& replica = subject_.replica();
-  const Limits& limits = replica.config().limits;
+  const Limits& limits = subject_.limits;
   const LogIndex before = std::exchange(compacted_, replica.raft().compacted_index());
   const bool has_room = limits.memory_bytes_max >= no_bound &&
                         replica.raft().applied_bytes() + 2 * limits.request_bytes_max < limits.log_bytes_max;
@@ -112,7 +112,7 @@ std::string_view ExcuseOracle::check_snapshots(const ReplicaStatus& status, cons
 std::string_view ExcuseOracle::check_held_entries(const Effects& effects) {
   if (has_lost_entries_) return "cannot read entries that it keeps on disk for a peer";
   const Replica& replica = subject_.replica();
-  if (!replica.config().has_engine || replica.config().limits.pinned_bytes_max < Limits().pinned_bytes_max) return {};
+  if (!replica.config().has_engine || subject_.limits.pinned_bytes_max < Limits().pinned_bytes_max) return {};
   std::erase_if(offered_, [&](const auto& offer) {
     return std::ranges::none_of(replica.peers(), [&](const raft::PeerStatus& peer) {
       return peer.id == offer.first && peer.is_snapshotted && replica.metrics().counts.snapshots_sent[peer.id].began &&

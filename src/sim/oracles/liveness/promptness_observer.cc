@@ -61,7 +61,7 @@ std::optional<Need> PromptnessObserver::need_of(const ClientRequest& request) co
       return std::nullopt;
     case kv::Method::put:
     case kv::Method::txn: {
-      const Limits& limits = subject_.replica().config().limits;
+      const Limits& limits = subject_.limits;
       const Result<kv::Request> decoded = kv::decode(request.method, request.message, limits);
       if (!decoded) break;
       const auto* txn = get_if<kv::TxnRequest>(&decoded.value().body());

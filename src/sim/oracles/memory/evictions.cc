@@ -19,7 +19,7 @@ EvictionOracle::EvictionOracle(const Subject& subject) : subject_(subject) {
 }
 
 Duration EvictionOracle::time_of(Limit limit) const {
-  return Duration::milliseconds(static_cast<std::int64_t>(subject_.replica().config().limits.*limit));
+  return Duration::milliseconds(static_cast<std::int64_t>(subject_.limits.*limit));
 }
 
 bool EvictionOracle::take_report(Limit limit, std::uint64_t& reports) const {

@@ -67,9 +67,8 @@ void MemoryOracles::check_pools(const Effects& effects) {
   // Watchers may stay only while each turn frees as many as it may, and asks for the next turn at once.
   const std::uint64_t watchers = calls.watches.watchers().size();
   const std::uint64_t before = std::exchange(run_.watchers, watchers);
-  const bool frees_watchers =
-      watchers > 0 && effects.wake_at <= subject_.loop->now() &&
-      (run_.has_served || watchers + subject_.replica().config().limits.watchers_freed_a_step <= before);
+  const bool frees_watchers = watchers > 0 && effects.wake_at <= subject_.loop->now() &&
+                              (run_.has_served || watchers + subject_.limits.watchers_freed_a_step <= before);
   idle_replicas_ += std::exchange(run_.has_served, false);
   check("the use 'calls'", calls.held_bytes());
   if (!frees_watchers) check("the use 'watchers'", subject_.replica().memory().charged(Use::watchers));
@@ -108,7 +107,7 @@ void MemoryOracles::check_total() {
 }
 
 bool MemoryOracles::lacks_credit(std::uint64_t connection) const {
-  const Limits& limits = subject_.replica().config().limits;
+  const Limits& limits = subject_.limits;
   return run_.full.contains(connection) ||
          run_.answers_bytes >= std::min(limits.clients_bytes_max, Memory(limits).share(Use::answers));
 }
@@ -121,7 +120,7 @@ void MemoryOracles::check_reply(const Reply& reply, std::uint64_t free_bytes) {
 }
 
 void MemoryOracles::check_part(std::uint64_t connection, const Chunk& chunk) {
-  const Limits& limits = subject_.replica().config().limits;
+  const Limits& limits = subject_.limits;
   if (run_.was_fetched && chunk.message_bytes > 0) return;
   if (lacks_credit(connection))
     fail(Oracle::waits_for_credit, "call " + std::to_string(chunk.id.value()) + " gets a part without credit");

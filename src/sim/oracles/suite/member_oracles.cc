@@ -47,7 +47,7 @@ Duration time_to_defragment(const Subject& subject) {
   } sum;
   storage::Checkpointer* const checkpointer = subject.member->checkpointer();
   if (checkpointer == nullptr || !checkpointer->jobs().engine->read(Table::records, sum)) return {};
-  const Limits& limits = subject.replica().config().limits;
+  const Limits& limits = subject.limits;
   const Duration rest = Duration::microseconds(static_cast<std::int64_t>(limits.upkeep_rest_us));
   const std::uint64_t slices = sum.bytes / storage::erased_bytes_a_slice(limits) + defragment_slices_max;
   return (subject.plan.disk.work_max * 2 + rest) * static_cast<std::int64_t>(slices);
