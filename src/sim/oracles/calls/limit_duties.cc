@@ -50,6 +50,11 @@ void LimitDutyOracle::on_input(const Input& input) {
     const auto* forward = get_if<ProposalForward>(&envelope->message);
     if (forward != nullptr && forward->type == raft::EntryType::normal)
       run_.forward = {replica.raft().last_index(), limit_of_write(replica.config().prefers_revocations ? 2 : 1)};
+    const auto* reply = get_if<raft::SnapshotReply>(&envelope->message);
+    if (reply != nullptr && run_.snapshots[envelope->from].image == reply->image) {
+      auto& bytes = run_.snapshots[envelope->from].bytes;
+      bytes.erase(bytes.begin(), bytes.lower_bound(reply->parts));
+    }
   } else if (const auto* written = get_if<CheckpointWritten>(&input.event)) {
     run_.saved_revision = std::exchange(run_.checkpoint, std::nullopt).value_or(Revision());
     run_.saved_index = written->applied_index;
@@ -70,8 +75,10 @@ void LimitDutyOracle::on_turn(const ReplicaStatus& status, const Effects& effect
   for (const Envelope& envelope : effects.messages) {
     const auto* append = get_if<raft::AppendRequest>(&envelope.message);
     if (append != nullptr && !append->entries.empty()) check_append(envelope.to, *append);
+    if (const auto* part = get_if<SnapshotPart>(&envelope.message)) check_part(envelope.to, *part);
   }
   check_readers(effects);
+  check_watchers();
   check_memory(status, effects);
   check_compaction(status, effects);
 }
@@ -94,6 +101,26 @@ void LimitDutyOracle::check_append(MemberId to, const raft::AppendRequest& appen
   }
   if (bytes > limits().append_window_bytes_max)
     fail(&Limits::append_window_bytes_max, "sends more after " + std::to_string(bytes) + " unacknowledged bytes");
+}
+
+void LimitDutyOracle::check_part(MemberId to, const SnapshotPart& part) {
+  SentSnapshot& sent = run_.snapshots[to];
+  if (sent.image != part.image) sent = {part.image};
+  if (!sent.bytes.emplace(part.number, part.rows.size()).second) return;
+  std::uint64_t bytes = 0;
+  for (const auto& [number, size] : sent.bytes) bytes += number < part.number ? size : 0;
+  if (bytes > limits().snapshot_window_bytes)
+    fail(&Limits::snapshot_window_bytes, "sends a part after " + std::to_string(bytes) + " unacknowledged bytes");
+}
+
+void LimitDutyOracle::check_watchers() {
+  const mvcc::Store& store = subject_.replica().store();
+  const Revision former = std::exchange(run_.excess_watch_pin, mvcc::unpinned);
+  const Revision pin = subject_.replica().calls().watches.watchers().pinned();
+  if (!subject_.replica().has_store() || pin >= store.compact_revision() || store.is_compacted()) return;
+  if (pin >= store.oldest_within(limits().watch_pinned_bytes_max)) return;
+  run_.excess_watch_pin = pin;
+  if (pin == former) fail(&Limits::watch_pinned_bytes_max, "keeps compacted history for a watcher");
 }
 
 void LimitDutyOracle::check_readers(const Effects& effects) {

@@ -34,6 +34,11 @@ class LimitDutyOracle {
     std::int64_t revision = 0;
     Instant since;
   };
+  /// The parts that a peer has not acknowledged.
+  struct SentSnapshot {
+    std::uint64_t image = 0;
+    std::map<std::uint64_t, std::uint64_t> bytes = {};  ///< By their numbers.
+  };
   struct Run {
     std::map<RequestId, Limit> to_refuse;  ///< In this turn.
     std::optional<Forward> forward;
@@ -45,6 +50,8 @@ class LimitDutyOracle {
     LogIndex saved_index;
     LogIndex applied;
     Revision excess_pin = mvcc::unpinned;  ///< At the end of the last turn.
+    Revision excess_watch_pin = mvcc::unpinned;
+    std::map<MemberId, SentSnapshot> snapshots;
     std::int64_t compacted = 0;
     std::optional<Aging> aging;
   };
@@ -55,6 +62,8 @@ class LimitDutyOracle {
   Limit limit_of_request(const ClientRequest& request) const;
   void check_forward();
   void check_readers(const Effects& effects);
+  void check_watchers();
+  void check_part(MemberId to, const SnapshotPart& part);
   void check_append(MemberId to, const raft::AppendRequest& append);
   void check_memory(const ReplicaStatus& status, const Effects& effects);
   void check_compaction(const ReplicaStatus& status, const Effects& effects);
