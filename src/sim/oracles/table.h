@@ -74,7 +74,7 @@ namespace metastore::sim {
     "Each refusal and each timeout has a cause, such as a limit that was really reached.") \
   X(exact_quotas, "calls/exact-quotas", "quotas", \
     "A write is refused only if it exceeds a prefix quota in a current state, and succeeds only if it has fitted " \
-    "its member's state.") \
+    "its member's state and that member's writes in flight.") \
   X(ends_without_leader, "calls/ends-without-leader", "leaderless", \
     "A stream that requires a leader ends after three election timeouts without one, and no other stream ends for " \
     "that reason.") \

@@ -46,8 +46,8 @@ class MemberQuotas final : public QuotaModel {
   const mvcc::Store& store_ = replica_.store();
 };
 
-bool fits_quotas(const TxnOp& request, const Replica& replica) {
-  return !replica.has_store() || MemberQuotas(replica).fits(request);
+QuotaModel::Demand demand_of(const TxnOp& request, const Replica& replica) {
+  return replica.has_store() ? MemberQuotas(replica).demand_of(request) : QuotaModel::Demand();
 }
 
 }  // namespace
@@ -56,12 +56,12 @@ void QuotaOracle::on_input(const Input& input, LogIndex committed) {
   const auto* call = get_if<ClientRequest>(&input.event);
   if (call == nullptr || subject_.replica().config().prefix_quotas.empty()) return;
   if (const auto write = QuotaModel::write_of(decode_request(call->method, call->message.view())))
-    writes_.emplace(call->id, Write{*write, committed, fits_quotas(*write, subject_.replica())});
+    writes_.emplace(call->id, Write{*write, committed, demand_of(*write, subject_.replica())});
 }
 
-void QuotaOracle::on_answer(RequestId id, const ErrorCode* error) {
+QuotaModel::Demand QuotaOracle::on_answer(RequestId id, const ErrorCode* error) {
   const auto found = writes_.extract(id);
-  if (found.empty()) return;
+  if (found.empty()) return {};
   const Write& write = found.mapped();
   const auto fail = [&](const std::string& what) {
     subject_.verdict.fail(
@@ -70,23 +70,33 @@ void QuotaOracle::on_answer(RequestId id, const ErrorCode* error) {
   };
   if (error == nullptr) {
     ++admitted_;
-    if (!write.has_fitted) fail("succeeds, although it never fitted the quotas");
-  } else if (*error == ErrorCode::prefix_full) {
+    if (!write.demand.fits()) fail("succeeds, although it never fitted the quotas");
+    return write.demand;
+  }
+  if (*error == ErrorCode::prefix_full) {
     ++refused_;
-    if (fits_quotas(write.request, subject_.replica())) fail("is refused, although it fits the quotas");
+    if (demand_of(write.request, subject_.replica()).fits()) fail("is refused, although it fits the quotas");
     if (subject_.replica().status().applied_index < write.committed) fail("is refused by a stale state");
   }
+  return {};
 }
 
 void QuotaOracle::on_turn(const Effects& effects) {
   if (writes_.empty()) return;
   // Responses come first, because a write always fits the state that it has made.
-  for (const Reply& reply : effects.replies) on_answer(reply.id, get_if<ErrorCode>(&reply.result));
+  for (const RequestId id : effects.executed) on_answer(id, nullptr);
   for (const Chunk& chunk : effects.chunks) on_answer(chunk.id, nullptr);
+  // Only these are in the order of the log.
+  for (const Reply& reply : effects.replies) {
+    const QuotaModel::Demand earlier = on_answer(reply.id, get_if<ErrorCode>(&reply.result));
+    if (earlier.added.empty()) continue;
+    for (auto& [id, write] : writes_) write.demand.follow(earlier);
+  }
   const LogIndex applied = subject_.replica().status().applied_index;
   if (std::exchange(seen_, applied) == applied) return;
-  for (auto& [id, write] : writes_)
-    write.has_fitted = write.has_fitted || fits_quotas(write.request, subject_.replica());
+  for (auto& [id, write] : writes_) {
+    if (!write.demand.added.empty()) write.demand.lower_to(demand_of(write.request, subject_.replica()));
+  }
 }
 
 void QuotaOracle::count(Counts& counts) const {

@@ -1,12 +1,14 @@
 // The oracle calls/exact-quotas. A write succeeds only if it has fitted its member's quotas in some state of that
-// member since it came. A write is refused only if it exceeds a quota in a state that has all entries that were
-// committed before it came. The oracle walks the records itself, and takes comparisons from the reference model.
+// member since it came, together with the member's writes that were in flight then. A write is refused only if it
+// exceeds a quota in a state that has all entries that were committed before it came. The oracle walks the records
+// itself, and takes comparisons from the reference model.
 #ifndef METASTORE_SIM_ORACLES_CALLS_QUOTAS_H_
 #define METASTORE_SIM_ORACLES_CALLS_QUOTAS_H_
 
 #include <cstdint>
 #include <map>
 
+#include "sim/oracles/models/quota_model.h"
 #include "sim/oracles/subject.h"
 
 namespace metastore::sim {
@@ -25,10 +27,11 @@ class QuotaOracle {
   struct Write {
     TxnOp request;
     LogIndex committed;
-    bool has_fitted = false;
+    QuotaModel::Demand demand;
   };
 
-  void on_answer(RequestId id, const ErrorCode* error);
+  /// Returns its demand if it has succeeded.
+  QuotaModel::Demand on_answer(RequestId id, const ErrorCode* error);
 
   const Subject& subject_;
   std::map<RequestId, Write> writes_;

@@ -23,8 +23,11 @@ void RecordedQuotaOracle::on_asked(const explain::Dialogue::Call& call) {
 
 void RecordedQuotaOracle::try_out(Write& write) {
   const std::uint64_t guesses = state_.model().guesses();
-  (fits(write.request) ? write.has_fitted : write.has_exceeded) = true;
-  if (state_.model().guesses() != guesses) write.has_fitted = write.has_exceeded = true;
+  Demand demand = demand_of(write.request);
+  const bool is_guessed = state_.model().guesses() != guesses;
+  write.has_exceeded = write.has_exceeded || is_guessed || !demand.fits();
+  if (is_guessed) demand = {};
+  write.demand ? write.demand->lower_to(demand) : void(write.demand = std::move(demand));
 }
 
 std::optional<Finding> RecordedQuotaOracle::on_applied(const explain::Dialogue::Applied& applied) {
@@ -41,10 +44,12 @@ std::optional<Finding> RecordedQuotaOracle::on_applied(const explain::Dialogue::
     if (usage->second.keys == 0) usages_.erase(usage);
   }
   const auto own = writes_.extract(applied.call != nullptr ? applied.call->id : RequestId());
-  if (own && !own.mapped().has_fitted && !applied.command->error)
+  const bool has_succeeded = own && !applied.command->error;
+  if (has_succeeded && !own.mapped().demand->fits())
     return about_write(*applied.call, "over-quota", "succeeds, although it never fitted the quotas");
   for (auto& [id, write] : writes_) {
-    if (!write.has_fitted) try_out(write);
+    if (has_succeeded) write.demand->follow(*own.mapped().demand);
+    if (!write.demand->added.empty()) try_out(write);
   }
   return std::nullopt;
 }

@@ -1,5 +1,5 @@
 // calls/exact-quotas for a recorded member. A write succeeds only if it has fitted the prefix quotas in some expected
-// state since it came, and is refused only if it has exceeded one.
+// state since it came, together with the writes in flight. It is refused only if it has exceeded one.
 #ifndef METASTORE_SIM_ORACLES_CALLS_RECORDED_QUOTAS_H_
 #define METASTORE_SIM_ORACLES_CALLS_RECORDED_QUOTAS_H_
 
@@ -22,7 +22,7 @@ class RecordedQuotaOracle final : private QuotaModel {
  private:
   struct Write {
     TxnOp request;
-    bool has_fitted = false;
+    std::optional<Demand> demand = {};
     bool has_exceeded = false;
   };
 

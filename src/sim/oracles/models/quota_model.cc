@@ -50,18 +50,34 @@ bool QuotaModel::find_created(const TxnOp& request, std::map<std::string, std::i
   return !put->keeps_value && !put->keeps_lease;
 }
 
-bool QuotaModel::fits(const TxnOp& request) {
+QuotaModel::Demand QuotaModel::demand_of(const TxnOp& request) {
   std::map<std::string, std::int64_t> created;
-  if (!find_created(request, created)) return true;
-  std::map<std::pair<std::string, std::ptrdiff_t>, std::int64_t> added;  // By the prefix and the number of the rule.
+  if (!find_created(request, created)) return {};
+  Demand demand;
   for (const auto& [key, bytes] : created) {
     for (const auto& [prefix, rule] : rules_of(key)) {
-      const std::int64_t more = added[{prefix, rule - rules_.data()}] += rule->counts_keys ? 1 : bytes;
+      const std::pair quota(prefix, rule - rules_.data());
+      const std::int64_t more = demand.added[quota] += rule->counts_keys ? 1 : bytes;
       const Usage used = usage_of(prefix);
-      if ((rule->counts_keys ? used.keys : used.bytes) + more > rule->limit) return false;
+      demand.excess[quota] = (rule->counts_keys ? used.keys : used.bytes) + more - rule->limit;
     }
   }
-  return true;
+  return demand;
+}
+
+bool QuotaModel::Demand::fits() const {
+  return std::ranges::all_of(excess, [](const auto& quota) { return quota.second <= 0; });
+}
+
+void QuotaModel::Demand::lower_to(const Demand& other) {
+  for (const auto amounts : {&Demand::added, &Demand::excess}) {
+    std::erase_if(this->*amounts, [&](const auto& quota) { return !(other.*amounts).contains(quota.first); });
+    for (auto& [quota, amount] : this->*amounts) amount = std::min(amount, (other.*amounts).at(quota));
+  }
+}
+
+void QuotaModel::Demand::follow(const Demand& earlier) {
+  for (auto& [quota, amount] : excess) amount += earlier.added.contains(quota) ? earlier.added.at(quota) : 0;
 }
 
 }  // namespace metastore::sim

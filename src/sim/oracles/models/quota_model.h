@@ -16,8 +16,23 @@ class QuotaModel {
     std::int64_t bytes = 0;
   };
 
-  /// Whether the keys that the request creates now fit their quotas. A request that would fail creates none.
-  bool fits(const TxnOp& request);
+  /// An amount for each quota, by its prefix and the number of its rule.
+  using Amounts = std::map<std::pair<std::string, std::ptrdiff_t>, std::int64_t>;
+
+  /// What a write asks of the quotas. It has none for a quota that it leaves alone.
+  struct Demand {
+    Amounts added;
+    Amounts excess;  ///< How far the write exceeds the quota. It is 0 or less if it fits.
+
+    bool fits() const;
+    /// Keeps the lower of each amount. So a waiting write stands for its most favourable states.
+    void lower_to(const Demand& other);
+    /// Another write of the same member has succeeded first. The member must have counted it in each state so far.
+    void follow(const Demand& earlier);
+  };
+
+  /// Of the keys that the request creates now. A request that would fail creates none.
+  Demand demand_of(const TxnOp& request);
   /// None unless it is a put or a transaction.
   static std::optional<TxnOp> write_of(const std::optional<Request>& request);
 
