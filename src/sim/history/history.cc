@@ -60,9 +60,7 @@ Operation& History::begin(std::uint64_t client, std::uint64_t member, Request re
   operation.client = client;
   operation.member = member;
   operation.request = std::move(request);
-  if (const auto* compact = get_if<Compact>(&operation.request)) {
-    newest_compaction_ = std::max(newest_compaction_, compact->revision);
-  }
+  if (const auto* compact = get_if<Compact>(&operation.request)) compactions_.insert(compact->revision);
   if (const auto* grant = get_if<Grant>(&operation.request)) learn_of_lease(grant->id);
   operation.invoked = now;
   return operation;
@@ -95,7 +93,7 @@ void History::end_failed(Operation& operation, std::string error, Instant now) {
 
 void History::began_unasked_compaction(std::int64_t revision, Instant now) {
   unasked_compactions_.push_back({revision, now});
-  newest_compaction_ = std::max(newest_compaction_, revision);
+  compactions_.insert(revision);
   saw_revision(revision);
 }
 

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -143,7 +144,9 @@ class History {
   /// In order of time.
   const std::vector<UnaskedCompaction>& unasked_compactions() const { return unasked_compactions_; }
   /// The largest revision that a client or a leader asked to compact at; 0 if there was no compaction.
-  std::int64_t newest_compaction() const { return newest_compaction_; }
+  std::int64_t newest_compaction() const { return *compactions_.rbegin(); }
+  /// All those revisions, and 0.
+  const std::set<std::int64_t>& compactions() const { return compactions_; }
   std::uint64_t completed() const { return completed_; }
   /// Adds its rows.
   void count(Counts& counts) const;
@@ -176,7 +179,7 @@ class History {
   std::vector<bool> known_;  ///< By revision.
   std::int64_t newest_revision_ = 1;
   std::int64_t settled_revision_ = 1;
-  std::int64_t newest_compaction_ = 0;
+  std::set<std::int64_t> compactions_ = {0};
   std::uint64_t completed_ = 0;
   std::array<std::uint64_t, Request::size> done_by_kind_ = {};
   std::uint64_t refused_ = 0;

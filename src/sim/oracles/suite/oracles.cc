@@ -5,7 +5,7 @@ namespace metastore::sim {
 void Oracles::conclude(const History& history, std::span<ArchiveDisk* const> archives, Instant now) {
   Truth truth;
   take(check_serializability(history, plan_.limits.txn_ops_max, serializability_, &truth));
-  take(check_watches(watch_sessions_, truth.model, history.newest_compaction(), watches_));
+  take(check_watches(watch_sessions_, truth.model, history.compactions(), watches_));
   take(check_leases(history, truth, lease_terms_, leases_));
   take(check_hashes(history, hashes_));
   take(check_locks(history.claims(), truth.model, locks_));

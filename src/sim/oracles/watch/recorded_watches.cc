@@ -37,6 +37,8 @@ void RecordedWatchOracle::on_changes() {
     }
   }
   ++turn_;
+  compactions_.insert(expected_state_.compacted());
+  compactions_.erase(compactions_.begin(), compactions_.lower_bound(expected_state_.oldest_revision()));
   revision_before_ = std::exchange(revision_, expected_state_.revision());
   for (; offered_ < expected_state_.next_change(); ++offered_) {
     const ExpectedState::Change& change = expected_state_.change(offered_);
@@ -278,8 +280,8 @@ Breach RecordedWatchOracle::check_previous(const Watcher& watcher, const WatchEv
   const std::int64_t revision = event.kv->mod_revision;
   if (!watcher.watch.request.prev_kv)
     return event.previous != nullptr ? Breach{"unasked-previous", "with a previous value, unasked"} : Breach();
-  // The previous value may have been compacted, even before the expected state began.
-  if (revision <= (event.previous == nullptr ? expected_state_.compacted() : expected_state_.oldest_revision()))
+  // A compaction at this very revision takes the previous value. One before the expected state has taken it from there.
+  if (revision <= expected_state_.oldest_revision() || (event.previous == nullptr && compactions_.contains(revision)))
     return {};
   // A put that creates its key has none, even if the same transaction has deleted the key.
   const std::optional<KeyValue> due =

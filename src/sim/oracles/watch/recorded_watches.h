@@ -91,6 +91,7 @@ class RecordedWatchOracle {
   std::int64_t complete_from_ = expected_state_.complete_from();
   std::int64_t revision_ = expected_state_.revision();  ///< At the last on_changes().
   std::int64_t revision_before_ = revision_;            ///< Before this turn.
+  std::set<std::int64_t> compactions_ = {expected_state_.compacted()};
   std::uint64_t turn_ = 1;
   std::map<RequestId, LiveResponses> live_;
   std::map<RequestId, Stream> streams_;

@@ -23,8 +23,9 @@ std::string_view refusal_due(const WatchSession& session) {
 
 class WatchCheck {
  public:
-  WatchCheck(const WatchSession& session, const Model& truth, std::int64_t newest_compaction, WatchCounts& counts)
-      : session_(session), truth_(truth), newest_compaction_(newest_compaction), counts_(counts) {}
+  WatchCheck(const WatchSession& session, const Model& truth, const std::set<std::int64_t>& compactions,
+             WatchCounts& counts)
+      : session_(session), truth_(truth), compactions_(compactions), counts_(counts) {}
 
   /// Describes what is wrong; "" if nothing.
   std::string run(const std::vector<Change>& changes) {
@@ -93,7 +94,7 @@ class WatchCheck {
     if (told.compact_revision == 0) return session_.is_cancel_asked ? "" : "it was canceled for no reason";
     ++counts_.compacted;
     if (told.compact_revision <= session_.next()) return "it was ended for a compaction that took nothing of it";
-    if (told.compact_revision > newest_compaction_) return "it was ended for a compaction that no client requested";
+    if (!compactions_.contains(told.compact_revision)) return "it was ended for a compaction that no client requested";
     return told.revision == 0 ? "" : "it was ended for a compaction at a revision";
   }
 
@@ -150,14 +151,15 @@ class WatchCheck {
       return event.previous != nullptr ? what + ": a previous value that should not be there" : "";
     }
     if (event.previous != nullptr) return *event.previous == *before ? "" : what + ": the previous value is wrong";
-    // The previous value may have been compacted.
-    const std::int64_t compacted = std::min(newest_compaction_, event.newest_compaction);
-    return compacted >= event.kv->mod_revision ? "" : what + ": the previous value is missing";
+    // Only a compaction at this very revision takes it. After a later one, the watcher has pinned it or is canceled.
+    const std::int64_t revision = event.kv->mod_revision;
+    const bool is_compacted = compactions_.contains(revision) && revision <= event.newest_compaction;
+    return is_compacted ? "" : what + ": the previous value is missing";
   }
 
   const WatchSession& session_;
   const Model& truth_;
-  std::int64_t newest_compaction_;
+  const std::set<std::int64_t>& compactions_;
   WatchCounts& counts_;
   std::vector<const Change*> expected_;
 };
@@ -165,10 +167,10 @@ class WatchCheck {
 }  // namespace
 
 std::optional<Violation> check_watches(const std::deque<WatchSession>& sessions, const Model& truth,
-                                       std::int64_t newest_compaction, WatchCounts& counts) {
+                                       const std::set<std::int64_t>& compactions, WatchCounts& counts) {
   const std::vector<Change> changes = truth.changes();
   for (const WatchSession& session : sessions) {
-    std::string found = WatchCheck(session, truth, newest_compaction, counts).run(changes);
+    std::string found = WatchCheck(session, truth, compactions, counts).run(changes);
     if (found.empty()) continue;
     const auto shown = [](const std::string& key) { return key == std::string(1, '\0') ? "\\0" : key; };
     return Violation{Oracle::no_missed_event, session.opened,

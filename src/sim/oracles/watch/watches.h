@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <set>
 
 #include "sim/history/watch_session.h"
 #include "sim/oracles/models/model.h"
@@ -24,9 +25,9 @@ struct WatchCounts {
   std::uint64_t refused = 0;
 };
 
-/// `newest_compaction`: the largest revision at which a client requested a compaction.
+/// `compactions`: the revisions at which a compaction was requested.
 std::optional<Violation> check_watches(const std::deque<WatchSession>& sessions, const Model& truth,
-                                       std::int64_t newest_compaction, WatchCounts& counts);
+                                       const std::set<std::int64_t>& compactions, WatchCounts& counts);
 
 }  // namespace metastore::sim
 

@@ -39,18 +39,18 @@ WatchSession whole() {
 }
 
 /// "" if the session is accepted, else the last part of the message.
-std::string verdict(const WatchSession& session, std::int64_t newest_compaction = 0) {
+std::string verdict(const WatchSession& session, std::int64_t compaction = 0) {
   WatchCounts counts;
-  const auto violation = check_watches({session}, truth(), newest_compaction, counts);
+  const auto violation = check_watches({session}, truth(), {compaction}, counts);
   if (!violation) return "";
   return violation->message.substr(violation->message.rfind(": ") + 2);
 }
 
 template <typename Lie>
-std::string verdict_of(Lie lie, std::int64_t newest_compaction = 0) {
+std::string verdict_of(Lie lie, std::int64_t compaction = 0) {
   WatchSession session = whole();
   lie(session);
-  return verdict(session, newest_compaction);
+  return verdict(session, compaction);
 }
 
 TEST_CASE("a correct watch is accepted, also if it ends between two revisions") {
@@ -130,12 +130,13 @@ TEST_CASE("every wrong progress, previous value and compaction is reported") {
     session.events[2].previous = nullptr;
   };
   CHECK(verdict_of(without_one) == "the previous value is missing");
-  CHECK(verdict_of(without_one, 5) == "");
+  CHECK(verdict_of(without_one, 4) == "");
+  CHECK(verdict_of(without_one, 5) == "the previous value is missing");
   const auto before_the_compaction = [&](WatchSession& session) {
     without_one(session);
     session.events[2].newest_compaction = 3;
   };
-  CHECK(verdict_of(before_the_compaction, 5) == "the previous value is missing");
+  CHECK(verdict_of(before_the_compaction, 4) == "the previous value is missing");
   const auto compacted = [](WatchSession& session) {
     session.events.resize(1);
     session.progress.clear();
