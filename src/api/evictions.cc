@@ -155,7 +155,7 @@ void Evictions::log_holders(Pool pool, Instant now) {
                " bytes, connections: " + std::to_string(host.mapped().second);
   }
   budget_.log({LogLevel::warn,
-               "clients hold the memory",
+               holders_message,
                {{"for", std::string(pool == Pool::answers ? "responses" : "requests")},
                 {"held-bytes", budget_.bytes(pool)},
                 {"pool-bytes", budget_.level(pool).size},

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "api/calls/memory_budget.h"
@@ -16,6 +17,9 @@
 #include "api/client_connection.h"
 
 namespace metastore::api {
+
+/// The message of the log line that names the holders when the member ends clients.
+inline constexpr std::string_view holders_message = "clients hold the memory";
 
 /// By their numbers.
 using ClientConnections = std::map<std::uint64_t, std::unique_ptr<ClientConnection>>;

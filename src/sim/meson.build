@@ -48,6 +48,7 @@ if part != 'threads'
     'oracles/liveness/service_observer.cc', 'oracles/raft/leadership.cc', 'oracles/liveness/false_alarms.cc',
     'oracles/lock/recipe_steps.cc', 'oracles/lock/waiters.cc', 'oracles/membership/starting_process.cc',
     'oracles/memory/memory.cc', 'oracles/models/access_model.cc', 'oracles/raft/raft_observer.cc',
+    'oracles/raft/own_commands.cc',
     'oracles/raft/transfers.cc', 'oracles/suite/member_oracles.cc', 'oracles/suite/oracles.cc', 'oracles/suite/twin.cc',
     'page/diagram.cc', 'page/report_page.cc',
     'cluster/disks.cc', 'cluster/flags.cc', 'cluster/launcher.cc', 'cluster/machine.cc', 'cluster/message_faults.cc',

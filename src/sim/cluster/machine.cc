@@ -314,6 +314,9 @@ void Machine::on_input(const Input& input) {
   transport_.on_input(input);
   subject_.is_damaged = disks_.is_damaged();
   member_oracles_.on_input(input, encoded_);
+  const auto* scrub = get_if<ScrubEnded>(&input.event);
+  if (scrub != nullptr && scrub->has_finding && !disks_.is_damaged() && disks_.is_working())
+    around_.oracles.fail({Oracle::boots_or_refuses, around_.world.now(), "the scrub finds damage on a sound disk"});
   const auto* message = get_if<Envelope>(&input.event);
   if (message != nullptr && holds_alternative<raft::SnapshotOffer>(message->message)) run_.has_offer = true;
   if (around_.diagram != nullptr) around_.diagram->on_input(number_, input);
@@ -330,6 +333,8 @@ void Machine::on_effects(const Effects& effects) {
   around_.hash.add(effects_record, number_, encoded_);
   const ReplicaStatus status = member_->replica().status();
   if (around_.plan.ends_with_corruption && Disks::has_corrupt_row(replica())) subject_.is_corrupt = true;
+  subject_.own_commands = run_.own_commands.on_turn(replica(), effects);
+  was_memory_full_ = was_memory_full_ || member_oracles_.pressure().may_be_full(2);
   member_oracles_.on_turn(status, effects);
   if (around_.plan.tuning.archives) archive_.on_turn(status.applied_index);
   trace_.on_effects(effects);
@@ -364,8 +369,6 @@ void Machine::log(const std::vector<LogLine>& lines) {
     const bool lacks_memory = limit == &Limits::memory_bytes_max && subject_.has_small_budget();
     const bool evicts = lacks_memory || limit == &Limits::clients_bytes_max || limit == &Limits::backups_max;
     if ((evicts && may_seem_stalled) || (lacks_memory && is_flooded)) transport_.expect_breaks();
-    if (line.message == "the scrub found that a restart may fail" && !disks_.is_damaged() && disks_.is_working())
-      around_.oracles.fail({Oracle::boots_or_refuses, around_.world.now(), explain::line_text(line)});
     if (line.message == recorder::base_copied) {
       std::string wrong = trace_.check_base(get_as<std::string>(line.fields[0].value));
       if (!wrong.empty())

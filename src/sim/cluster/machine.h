@@ -22,6 +22,7 @@
 #include "sim/cluster/trace_disk.h"
 #include "sim/cluster/workers.h"
 #include "sim/oracles/archive/archive_disk.h"
+#include "sim/oracles/raft/own_commands.h"
 #include "sim/oracles/storage/disks.h"
 #include "sim/oracles/suite/member_oracles.h"
 #include "sim/oracles/suite/oracles.h"
@@ -172,9 +173,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   const Replica& replica() const { return member_->replica(); }
   /// Whether it is a learner that may accept no more entries (docs/reference/memory.md).
   bool is_full_learner() const { return !is_down() && status().is_learner && member_oracles_.pressure().may_be_full(); }
-  bool was_memory_full() const {
-    return facts_.contains("memory is full; compact, delete keys, or raise --memory-limit");
-  }
+  bool was_memory_full() const { return was_memory_full_; }
   const Subject& subject() const { return subject_; }
   const storage::Scrub& scrub() const { return *member_->scrub(); }
   const net::PeerLink& peer_link() const { return member_->peer_link(); }
@@ -191,6 +190,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
     bool has_failed = false;
     Term led_term;  ///< The latest term that it led.
     MemberId successor;
+    OwnCommands own_commands;
     // The faults take these, to strike at the worst moment.
     bool is_first_boot = false;
     bool has_image_step = false;
@@ -245,6 +245,7 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   bool is_admitted_ = false;
   Launcher launcher_{around_, number_, *this, disks_, *network_, *this};
   bool is_calm_ = false;
+  bool was_memory_full_ = false;
   bool is_newcomer_;
   std::vector<MemberId> former_;
   Run run_;

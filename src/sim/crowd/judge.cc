@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/evictions.h"
 #include "core/base/memory.h"
 
 namespace metastore::sim::crowd {
@@ -121,7 +122,7 @@ class Judge {
     // A new backup may end a hung one, whatever the memory.
     if (!run_.has_named_holder && !(plan_.has_hung_backups && call.caller->work == Work::backup))
       violate("holders-are-logged",
-              failure_of(call) + ", but no log line '" + std::string(holders_message) + "' names a neighbour");
+              failure_of(call) + ", but no log line '" + std::string(api::holders_message) + "' names a neighbour");
     if (pace != Pace::slow) return;
     for (const Call& other : run_.calls) {
       if (is_upload(other) == is_upload(call) &&

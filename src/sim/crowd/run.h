@@ -12,9 +12,6 @@
 
 namespace metastore::sim::crowd {
 
-/// The message of the log line that names the holders when the member ends clients.
-inline constexpr std::string_view holders_message = "clients hold the memory";
-
 /// All that can be seen of a run from outside.
 struct Observed {
   std::deque<Call> calls;  ///< They point into the plan.
@@ -22,7 +19,7 @@ struct Observed {
   Instant ended;
   std::uint64_t memory_bytes_peak = 0;
   std::uint64_t kernel_bytes_peak = 0;
-  bool has_named_holder = false;  ///< In a log line with holders_message.
+  bool has_named_holder = false;  ///< In a log line with api::holders_message.
   std::string failure;            ///< Of the member itself.
   std::string log;                ///< Its warnings and errors.
 };

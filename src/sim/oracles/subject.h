@@ -4,7 +4,9 @@
 #define METASTORE_SIM_ORACLES_SUBJECT_H_
 
 #include <cstdint>
+#include <vector>
 
+#include "core/kv/command.h"
 #include "server/member.h"
 #include "sim/history/history.h"
 #include "sim/oracles/verdict.h"
@@ -42,8 +44,9 @@ struct Subject {
   const LoopSim* loop = nullptr;  ///< The member's own clock.
   const FilesSim* files = nullptr;
   WorkerView workers = {};
-  Limits limits = {};         ///< As the plan says. The member itself may have an inflated one.
-  Instant steady_since = {};  ///< Its boot, or the end of its last pause.
+  Limits limits = {};                          ///< As the plan says. The member itself may have an inflated one.
+  std::vector<kv::Command> own_commands = {};  ///< Of this turn; see raft/own_commands.h.
+  Instant steady_since = {};                   ///< Its boot, or the end of its last pause.
 
   const Replica& replica() const { return member->replica(); }
   /// The least memory that the plan leaves for requests, and for responses.

@@ -80,7 +80,7 @@ void LimitDutyOracle::on_turn(const ReplicaStatus& status, const Effects& effect
   check_readers(effects);
   check_watchers();
   check_memory(status, effects);
-  check_compaction(status, effects);
+  check_compaction(status);
 }
 
 void LimitDutyOracle::check_append(MemberId to, const raft::AppendRequest& append) {
@@ -157,12 +157,12 @@ void LimitDutyOracle::check_memory(const ReplicaStatus& status, const Effects& e
     fail(&Limits::value_cache_bytes, "keeps values that a checkpoint covers");
 }
 
-void LimitDutyOracle::check_compaction(const ReplicaStatus& status, const Effects& effects) {
+void LimitDutyOracle::check_compaction(const ReplicaStatus& status) {
   const Retention& retention = subject_.replica().config().retention;
   // A forked member has compacted in its recording.
   if ((retention.period == Duration() && retention.revisions == 0) || subject_.plan.origin != nullptr) return;
-  for (const LogLine& line : effects.log_lines) {
-    if (line.message == "starting auto compaction") run_.compacted = get_as<std::int64_t>(line.fields.front().value);
+  for (const kv::Command& command : subject_.own_commands) {
+    if (const auto* compaction = get_if<kv::CompactionRequest>(&command.body)) run_.compacted = compaction->revision;
   }
   if (!subject_.replica().raft().accepts_proposals()) return run_.aging.reset();
   const Instant now = subject_.world.now();

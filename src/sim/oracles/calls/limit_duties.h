@@ -66,7 +66,7 @@ class LimitDutyOracle {
   void check_part(MemberId to, const SnapshotPart& part);
   void check_append(MemberId to, const raft::AppendRequest& append);
   void check_memory(const ReplicaStatus& status, const Effects& effects);
-  void check_compaction(const ReplicaStatus& status, const Effects& effects);
+  void check_compaction(const ReplicaStatus& status);
   void fail(Limit limit, const std::string& what);
 
   const Subject& subject_;

@@ -41,8 +41,7 @@ void ExcuseOracle::on_input(const Input& input) {
 std::string_view ExcuseOracle::on_turn(const ReplicaStatus& status, const Effects& effects) {
   for (const std::string_view wrong :
        {check_workers(effects), check_fetches(status, effects), check_queues(effects), check_snapshots(status, effects),
-        check_held_entries(effects), check_offer(status, effects), check_alarms(status, effects),
-        check_removal(effects)}) {
+        check_held_entries(effects), check_offer(status, effects), check_alarms(status), check_removal(effects)}) {
     if (!wrong.empty()) return wrong;
   }
   return {};
@@ -140,12 +139,15 @@ std::string_view ExcuseOracle::check_offer(const ReplicaStatus& status, const Ef
   return std::ranges::any_of(effects.messages, refuses) ? "refuses a snapshot that it needs" : std::string_view();
 }
 
-std::string_view ExcuseOracle::check_alarms(const ReplicaStatus& status, const Effects& effects) {
-  const auto logs = [&](std::string_view begin) {
-    return std::ranges::any_of(effects.log_lines, [&](const LogLine& line) { return line.message.starts_with(begin); });
+std::string_view ExcuseOracle::check_alarms(const ReplicaStatus& status) {
+  const auto disarms = [](const kv::Command& command) {
+    const auto* alarm = get_if<kv::AlarmRequest>(&command.body);
+    return alarm != nullptr && alarm->action == kv::AlarmAction::deactivate &&
+           alarm->alarm.type == kv::AlarmType::nospace;
   };
-  is_still_full_ = logs("memory is full") || (is_still_full_ && pressure_.is_nearly_full());
-  if (is_still_full_ && logs("enough of the quota is free")) return "disarms its alarm although its memory is full";
+  is_still_full_ = (is_still_full_ || subject_.replica().is_memory_full()) && pressure_.is_nearly_full();
+  if (is_still_full_ && std::ranges::any_of(subject_.own_commands, disarms))
+    return "disarms its alarm although its memory is full";
   const Plan& plan = subject_.plan;
   causes_.store_bytes_max = std::max(causes_.store_bytes_max, status.size_bytes);
   causes_.has_memory_filled = causes_.has_memory_filled || pressure_.may_be_full(2);

@@ -43,7 +43,7 @@ class ExcuseOracle {
   std::string_view check_held_entries(const Effects& effects);
   /// A member may refuse only an outdated or damaged snapshot.
   std::string_view check_offer(const ReplicaStatus& status, const Effects& effects) const;
-  std::string_view check_alarms(const ReplicaStatus& status, const Effects& effects);
+  std::string_view check_alarms(const ReplicaStatus& status);
   std::string_view check_removal(const Effects& effects) const;
 
   const Subject& subject_;
@@ -58,7 +58,7 @@ class ExcuseOracle {
   std::optional<Envelope> offer_;         ///< The last offer of a snapshot to this member.
   std::map<MemberId, LogIndex> offered_;  ///< The snapshots that this member is sending.
   bool has_lost_entries_ = false;
-  bool is_still_full_ = false;  ///< It has logged that its memory is full, and has freed little since.
+  bool is_still_full_ = false;  ///< Its memory was full, and it has freed little since.
   LogIndex compacted_ = subject_.replica().raft().compacted_index();
 };
 

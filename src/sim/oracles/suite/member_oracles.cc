@@ -19,7 +19,6 @@ namespace {
 constexpr std::uint64_t turns_between_invariants = 1'024;
 /// Reading the queues to peers walks over all waiting messages, so it happens only every n-th turn.
 constexpr std::uint64_t turns_between_queues = 16;
-constexpr std::string_view auto_compaction_fact = "starting auto compaction";
 
 Survey survey_of(const mvcc::Store& store, Revision revision, Instant now) {
   Survey survey{.invoked = now, .kvs = {}};
@@ -80,6 +79,7 @@ void MemberOracles::on_booted(const MemberSettings& settings, std::uint64_t boot
   streams_ = StreamOracle();
   false_alarms_ = FalseAlarmOracle(subject_.plan.ends_with_sickness, subject_.plan.undialable > 0);
   hashes_asked_.clear();
+  backups_.clear();
   refusals_.emplace(subject_.replica(), subject_.plan.origin != nullptr);
   leaderless_.on_boot(settings.election_timeout, settings.heartbeat_interval);
   if (subject_.plan.origin == nullptr) {
@@ -211,10 +211,13 @@ void MemberOracles::on_turn(const ReplicaStatus& status, const Effects& effects)
   raft_.on_turn_over(status, effects);
   const Instant disturbed_at = std::max(oracles_.service().disturbed_at(), subject_.network->changed_at());
   cost_.on_turn(status, effects, oracles_.promptness().is_calm(now, disturbed_at));
-  announce_compactions(effects);
-  for (const LogLine& line : effects.log_lines) {
-    if (line.message == "sending database snapshot to client")
+  announce_compactions();
+  for (const BackupStep& step : effects.backup_steps) {
+    if (step.kind == BackupStep::Kind::drop) {
+      backups_.erase(step.id);
+    } else if (backups_.insert(step.id).second) {
       oracles_.backed_up().emplace(status.applied_index, Fingerprint::of_backup(replica));
+    }
   }
   check_as_replay(effects);
   if (++turns_ >= invariants_due_) {
@@ -411,10 +414,11 @@ void MemberOracles::check_ends(const Effects& effects) {
   oracles_.take(streams_.on_turn_over(now, effects.wake_at));
 }
 
-void MemberOracles::announce_compactions(const Effects& effects) {
-  for (const LogLine& line : effects.log_lines) {
-    if (line.message != auto_compaction_fact) continue;
-    const std::int64_t at = get_as<std::int64_t>(line.fields.front().value);
+void MemberOracles::announce_compactions() {
+  for (const kv::Command& command : subject_.own_commands) {
+    const auto* compaction = get_if<kv::CompactionRequest>(&command.body);
+    if (compaction == nullptr) continue;
+    const std::int64_t at = compaction->revision;
     const mvcc::Store& store = subject_.replica().store();
     if (Revision(at) <= store.compact_revision()) continue;
     subject_.history.began_unasked_compaction(at, subject_.world.now());

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "sim/oracles/calls/backlog.h"
@@ -76,7 +77,7 @@ class MemberOracles {
   /// Requires: the ReplyOracle has not seen the replies of this turn yet.
   void check_ends(const Effects& effects);
   /// Reports an automatic compaction to the history before it removes anything.
-  void announce_compactions(const Effects& effects);
+  void announce_compactions();
 
   const Subject& subject_;
   Oracles& oracles_;
@@ -110,6 +111,7 @@ class MemberOracles {
   StreamOracle streams_;
   BacklogOracle backlog_{Limits()};
   std::map<RequestId, Request> hashes_asked_;  ///< Without a reply yet.
+  std::set<RequestId> backups_;                ///< Those that have begun.
   std::uint64_t life_ = 0;                     ///< Tells this run of the member from all runs on all machines.
   std::uint64_t turns_ = 0;
   std::uint64_t invariants_due_ = 0;  ///< The turn of the next check of invariants.
