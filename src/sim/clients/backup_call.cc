@@ -30,6 +30,7 @@ void BackupCall::read() {
   for (const std::string& message : call_.take_messages()) {
     if (fault.empty()) fault = take(message);
   }
+  if (fault.empty() && call_.is_over() && !call_.error() && !has_file_) fault = "a backup ends with OK before its hash";
   if (!fault.empty()) stage_.oracles.fail({Oracle::backup_restores, stage_.world.now(), fault});
   call_.read_on(true);
 }
@@ -49,6 +50,7 @@ std::string BackupCall::take(BytesView message) {
 }
 
 std::string BackupCall::check_file() {
+  has_file_ = true;
   storage::MemoryFiles files;
   files.contents.emplace("file", std::exchange(file_, {}));
   const auto file = files.open("file", port::OpenMode::read);

@@ -1,4 +1,4 @@
-// One call of the Snapshot RPC, and its oracle. The call may fail. If it ends with a hash, the file must hold all that
+// One call of the Snapshot RPC, and its oracle. The call may fail. If it ends with OK, the file must hold all that
 // the member had applied when it was asked, and no compacted record. A cluster that is restored from it must have
 // exactly the state that the member had at the file's entry.
 #ifndef METASTORE_SIM_CLIENTS_BACKUP_CALL_H_
@@ -40,6 +40,7 @@ class BackupCall {
   Calling<&BackupCall::read> reading_{*this};
   Timer read_timer_;
   std::string file_;
+  bool has_file_ = false;
   std::optional<std::uint64_t> remaining_bytes_;
   ClientCall call_;
 };

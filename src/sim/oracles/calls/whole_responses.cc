@@ -24,6 +24,10 @@ void WholeResponseOracle::on_input(const Input& input) {
     calls_.erase(closed->id);
     unfinished_.erase(closed->id);
   }
+  if (const auto* request = get_if<StreamRequest>(&input.event); request != nullptr && calls_.contains(request->id))
+    ++calls_[request->id].unanswered;
+  const auto* envelope = get_if<Envelope>(&input.event);
+  if (envelope != nullptr && holds_alternative<raft::SnapshotOffer>(envelope->message)) was_offered_ = true;
   if (holds_alternative<ImageInstalled>(input.event)) has_installed_ = true;
   if (holds_alternative<Fetched>(input.event)) {
     --fetches_;
@@ -58,7 +62,7 @@ void WholeResponseOracle::on_turn(const Effects& effects) {
         fail(id, "waits for the rest of a message, and the member sleeps");
     }
   }
-  has_installed_ = false;
+  if (std::exchange(has_installed_, false)) was_offered_ = false;
   freed_bytes_ = subject_.replica().store().freed_bytes();
 }
 
@@ -66,6 +70,7 @@ void WholeResponseOracle::on_chunk(const Chunk& chunk) {
   Call& call = calls_[chunk.id];
   if ((chunk.message_bytes > 0) != (call.bytes_left == 0)) return fail(chunk.id, "gets messages that overlap");
   call.bytes_left += chunk.message_bytes;
+  call.unanswered -= chunk.message_bytes > 0;
   for (const Bytes& part : chunk.parts) {
     if (part.size() > call.bytes_left) return fail(chunk.id, "gets a message that is longer than announced");
     call.bytes_left -= part.size();
@@ -83,6 +88,12 @@ void WholeResponseOracle::on_end(RequestId id, std::optional<ErrorCode> error) {
   // A further request of its stream can be refused. The oracle calls/no-needless-refusal checks that.
   const bool is_watch = calls_[id].stream == kv::Method::watch;
   const std::uint64_t freed_before = calls_[id].freed_before;
+  if (!error && calls_[id].stream == kv::Method::lease_keep_alive && calls_[id].unanswered > 0)
+    fail(id, "ends with OK before its last response");
+  const bool is_sound = !subject_.is_damaged && !subject_.is_corrupt && !subject_.files->has_broken();
+  if (is_backup && ((error == ErrorCode::unreadable_database && is_sound) ||
+                    (error == ErrorCode::leader_changed && !was_offered_ && !has_installed_)))
+    fail(id, "is a backup that fails without damage or a snapshot");
   const bool is_cut = unfinished_.erase(id) > 0;
   calls_.erase(id);
   if (error == ErrorCode::compacted || error == ErrorCode::reply_lost) {

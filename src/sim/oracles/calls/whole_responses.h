@@ -1,7 +1,7 @@
 // The oracle calls/whole-responses: a client that keeps reading gets its whole answer. A message that has begun is
 // continued as soon as the client has read what was sent, and the disk has returned its values. It is given up only if
 // its call ends, if a snapshot replaces the store, or if compactions have released more than pinned_bytes_max that is
-// not freed.
+// not freed. A keep-alive stream ends with OK only after all its responses, and a backup fails only for a cause.
 #ifndef METASTORE_SIM_ORACLES_CALLS_WHOLE_RESPONSES_H_
 #define METASTORE_SIM_ORACLES_CALLS_WHOLE_RESPONSES_H_
 
@@ -30,6 +30,7 @@ class WholeResponseOracle {
     std::uint64_t bytes_left = 0;      ///< Of the message under way.
     std::uint64_t undrained_bytes = 0;
     std::uint64_t freed_before = 0;  ///< By the store, when the stream was opened.
+    std::int64_t unanswered = 0;     ///< Requests of a stream, less its messages.
   };
 
   void on_chunk(const Chunk& chunk);
@@ -40,6 +41,7 @@ class WholeResponseOracle {
   const Pressure& pressure_;
   std::map<RequestId, Call> calls_;
   std::set<RequestId> unfinished_;  ///< The calls that are within a message.
+  bool was_offered_ = false;        ///< A snapshot, which was not installed before this turn.
   bool has_installed_ = false;      ///< In this turn.
   std::uint64_t freed_bytes_ = 0;   ///< By the store, before this turn.
   std::uint64_t replies_in_parts_ = 0;
