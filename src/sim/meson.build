@@ -63,6 +63,7 @@ if part != 'threads'
     'faults/member_moves.cc', 'faults/read_during_install.cc', 'faults/repairs.cc', 'faults/rescues.cc',
     'oracles/storage/salvage.cc', 'oracles/storage/short_start.cc', 'cluster/trace_disk.cc', 'faults/sickness.cc',
     'faults/interrupted_set_up.cc', 'oracles/lease/late_renewals.cc', 'oracles/storage/defragments.cc',
+    'oracles/storage/waste.cc',
     'run/final_phase.cc', 'run/liveness_checks.cc', 'run/raw_streams.cc', 'run/scenario.cc', 'run/simulation.cc',
     'tools/recovery_table.cc', 'tools/swarm_table.cc',
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep, seeds_dep],

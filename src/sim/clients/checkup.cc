@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "sim/plan/words.h"
+#include "sim/oracles/storage/waste.h"
 
 namespace metastore::sim {
 namespace {
@@ -174,6 +175,7 @@ std::string Checkup::find_leftover() {
     if (!replica.calls().streams.empty() || replica.metrics().watchers > 0) return "a member holds streams";
     if (replica.store().values().lent_bytes() > 0) return "a member holds fetched values";
     if (!replica.store().is_compacted()) return "a member holds compacted history";
+    if (std::string waste = find_waste(machine->subject()); !waste.empty()) return waste;
   }
   return {};
 }

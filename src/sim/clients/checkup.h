@@ -36,7 +36,7 @@ class Checkup {
   /// Chooses a voter once all have had the same leader for a while.
   void choose_member();
   void check_probes();
-  /// What a member still holds for a call, as a sentence. Empty once each member was seen to hold nothing.
+  /// What a member still holds in vain, as a sentence. Empty once each member was seen to hold nothing.
   /// They may never be idle at the same moment, because their archives keep reading.
   std::string find_leftover();
   void take_line(std::string line);

@@ -44,7 +44,7 @@ bool CheckpointSchedule::is_allowed() const {
 
 Instant CheckpointSchedule::wake_at(Instant) const {
   if (!is_allowed()) return Instant::never();
-  return checkpoints_.due_at(state_.applied_index);
+  return checkpoints_.due_at(state_.applied_index, state_.store());
 }
 
 }  // namespace metastore

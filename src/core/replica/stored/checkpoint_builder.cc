@@ -22,15 +22,17 @@ void CheckpointBuilder::on_replaced(LogIndex applied_index) {
 }
 
 bool CheckpointBuilder::is_due(Instant now, LogIndex applied, const mvcc::Store& store) const {
-  if (is_under_way() || applied == emitted_) return false;
+  const Instant due = due_at(applied, store);
+  if (due == Instant::never()) return false;
   // An erase takes about as long to encode as so many bytes of a record.
   constexpr std::uint64_t erase_bytes = 128;
-  return now >= due_at(applied) ||
-         store.unsaved_bytes() + store.unsaved_erases() * erase_bytes >= limits_.checkpoint_bytes;
+  return now >= due || store.unsaved_bytes() + store.unsaved_erases() * erase_bytes >= limits_.checkpoint_bytes;
 }
 
-Instant CheckpointBuilder::due_at(LogIndex applied) const {
-  return is_under_way() || applied == emitted_ ? Instant::never() : emitted_at_ + interval_;
+Instant CheckpointBuilder::due_at(LogIndex applied, const mvcc::Store& store) const {
+  // A compaction may free records long after its entry, and a backup holds erases back.
+  const bool has_erases = !keeps_from_.has_value() && (store.unsaved_erases() > 0 || !kept_erases_.empty());
+  return is_under_way() || (applied == emitted_ && !has_erases) ? Instant::never() : emitted_at_ + interval_;
 }
 
 Checkpoint CheckpointBuilder::take(Instant now, const raft::Mark& applied, kv::Applier& applier, const Members& members,

@@ -41,7 +41,7 @@ class CheckpointBuilder {
   /// Whether a checkpoint is due, `applied` being the last applied entry.
   bool is_due(Instant now, LogIndex applied, const mvcc::Store& store) const;
   /// When the next checkpoint is due if no further entry is applied.
-  Instant due_at(LogIndex applied) const;
+  Instant due_at(LogIndex applied, const mvcc::Store& store) const;
 
   /// Erases are numbered from 0. This is the number of the first one that take() has not seen.
   std::uint64_t next_erase() const { return first_kept_ + kept_erases_.size(); }

@@ -40,7 +40,8 @@ void CostOracle::on_turn(const ReplicaStatus& status, const Effects& effects, bo
   const raft::Raft& raft = subject_.replica().raft();
   for (LogIndex at = std::max(run_.applied, raft.compacted_index()); at < status.applied_index; at = at.next())
     run_.engine.entries_bytes += entry_head_bytes + raft.entry(at.next()).data.size();
-  run_.engine.applying_turns += run_.applied != status.applied_index;
+  const std::uint64_t freed = subject_.replica().store().freed_records();
+  run_.engine.applying_turns += std::exchange(run_.freed, freed) != freed || run_.applied != status.applied_index;
   run_.applied = status.applied_index;
   const Revision compacted = subject_.replica().store().compact_revision();
   run_.engine.demands += effects.defragment || std::exchange(run_.engine.compacted, compacted) != compacted;

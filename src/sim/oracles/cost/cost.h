@@ -56,6 +56,7 @@ class CostOracle {
   };
   struct Run {
     LogIndex applied;
+    std::uint64_t freed = 0;  ///< Records.
     Engine engine = {};
     std::uint64_t syncs_allowed = 0;
     std::uint64_t written_bytes = 0;

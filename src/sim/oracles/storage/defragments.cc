@@ -2,28 +2,13 @@
 
 #include <utility>
 
+#include "sim/oracles/storage/waste.h"
+
 namespace metastore::sim {
-namespace {
-
-struct RowSearch final : port::RowVisitor {
-  explicit RowSearch(BytesView key) : wanted(key) {}
-  BytesView first_key() const override { return wanted; }
-  bool wants_more() const override { return !has_row; }
-  port::StorageStatus row(BytesView key, BytesView) override {
-    has_row = true;
-    is_found = key == wanted;
-    return Done{};
-  }
-
-  BytesView wanted;
-  bool has_row = false;
-  bool is_found = false;
-};
-
-}  // namespace
 
 void DefragmentOracle::on_booted() {
-  last_erased_ = due_ = "";
+  backups_.clear();
+  freed_ = due_ = Revision();
   finished_at_.reset();
 }
 
@@ -35,11 +20,8 @@ void DefragmentOracle::on_input(const Input& input) {
   const auto* done = get_if<Defragmented>(&input.event);
   if (done == nullptr || !done->failure.empty()) return;
   finished_at_ = subject_.replica().status().applied_index;
-  if (due_.empty() || subject_.member->checkpointer() == nullptr) return;
-  ++checked_;
-  RowSearch search(due_);
-  if (subject_.member->checkpointer()->jobs().engine->read(Table::records, search).ok() && search.is_found)
-    fail("the engine has a compacted record after a Defragment");
+  checked_ += due_ > Revision();
+  if (has_compacted_record(subject_, due_)) fail("the engine has a compacted record after a Defragment");
 }
 
 void DefragmentOracle::on_turn(const ReplicaStatus& status, const Effects& effects) {
@@ -48,14 +30,14 @@ void DefragmentOracle::on_turn(const ReplicaStatus& status, const Effects& effec
   if (is_unchanged && status.size_bytes > std::max(status.size_in_use_bytes, in_use_bytes_))
     fail("dbSize stays high after a Defragment");
   in_use_bytes_ = status.size_in_use_bytes;
-  if (effects.checkpoint) {
-    const BytesView rows = effects.checkpoint->rows.view();
-    RowReader erases(rows.substr(rows.size() - effects.checkpoint->erases_bytes));
-    while (const std::optional<Row> erase = erases.next()) last_erased_ = erase->key;
-  }
-  if (effects.defragment) due_ = last_erased_;
+  const mvcc::Store& store = subject_.replica().store();
+  for (const BackupStep& step : effects.backup_steps)
+    step.kind == BackupStep::Kind::drop ? void(backups_.erase(step.id)) : void(backups_.insert(step.id));
+  // A Defragment takes its checkpoint before the backups of this turn end.
+  if (backups_.empty() && effects.backup_steps.empty() && store.is_compacted()) freed_ = store.compact_revision();
+  if (effects.defragment) due_ = freed_;
   // A snapshot replaces the engine's file.
-  if (!effects.image_steps.empty()) last_erased_ = due_ = "";
+  if (!effects.image_steps.empty()) freed_ = due_ = Revision();
 }
 
 }  // namespace metastore::sim
