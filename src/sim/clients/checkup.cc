@@ -117,8 +117,7 @@ bool Checkup::applies(std::string_view section) {
   if (std::ranges::any_of(machines_[leader_ - 1]->replica().raft().peers(), [this](const raft::PeerStatus& peer) {
         return peer.is_snapshotted && (peer.id == member().id() || peer.id == machines_[successor_ - 1]->id());
       })) {
-    stage_.trace.add(stage_.world.now(), "checkup", "skips a handover, because a member awaits a snapshot");
-    return false;
+    return !stage_.oracles.excuses(Excuse::skipped_handover);
   }
   if (section == "[move]") return successor_ != leader_;
   ASSERT(section == "[stop]");
@@ -181,6 +180,7 @@ std::string Checkup::find_leftover() {
 }
 
 void Checkup::check_probes() {
+  if (probes_.empty()) return;
   const Instant now = stage_.world.now();
   // With a tiny log, even a healthy follower may need a snapshot, which hides the outcome of its proposals. The later
   // lines depend on that outcome.
@@ -191,24 +191,27 @@ void Checkup::check_probes() {
     return probe.has_failed() && probe.answer().find(text(ErrorCode::timeout)) != std::string::npos &&
            spans_snapshot(probe);
   };
-  if (std::ranges::any_of(probes_, is_in_doubt)) {
-    stage_.trace.add(now, "checkup", "ends, because a snapshot hides the outcome of a call");
+  if (std::ranges::any_of(probes_, is_in_doubt) && stage_.oracles.excuses(Excuse::hidden_checkup)) {
     awaited_ = nullptr;
     probes_.clear();
     lines_.clear();
   }
-  // A member resets its slowest stream when the memory for responses is full. One backup can fill a tiny pool.
+  // When the memory for responses is full, a member resets a stream that has been behind for client_stall_ms. One
+  // backup can fill a tiny pool.
+  const Limits& limits = member().subject().limits;
   probes_.remove_if([&](const Probe& probe) {
     const bool is_evicted = probe.has_failed() && probe.line().starts_with("snapshot") &&
-                            probe.answer().ends_with(text(ErrorCode::leader_changed)) &&
-                            member().subject().limits.clients_bytes_max < backup_pool_bytes_min;
+                            probe.answer().ends_with(text(ErrorCode::leader_changed)) && stage_.plan.uses_sockets &&
+                            limits.clients_bytes_max < backup_pool_bytes_min &&
+                            std::cmp_greater_equal((now - probe.sent_at()).milliseconds(), limits.client_stall_ms) &&
+                            stage_.oracles.excuses(Excuse::evicted_backup);
     if (is_evicted && awaited_ == &probe) awaited_ = nullptr;
     return is_evicted;
   });
   probes_.remove_if([&](const Probe& probe) {
     const bool is_late =
-        now > stepped_at_ + bound_ ||
-        (is_leader_changing_ && now > probe.sent_at() + handover_bound(stage_.plan) && !spans_snapshot(probe));
+        now > stepped_at_ + bound_ || (is_leader_changing_ && now > probe.sent_at() + handover_bound(stage_.plan) &&
+                                       !(spans_snapshot(probe) && stage_.oracles.excuses(Excuse::late_handover)));
     if (probe.has_failed() || is_late) {
       constexpr std::size_t shown = 600;
       fail(probe.line().substr(0, shown) + "; after " + std::to_string((now - probe.sent_at()).milliseconds()) +

@@ -333,7 +333,10 @@ void Sickness::check_actions() {
   if (all.handovers > kind_->handovers) fail(Oracle::no_false_alarm, "a leader hands over");
   // If the first lost write blocks the reads too, the clients may return before the second one is lost.
   const bool may_return = kind_->id == Kind::one_ways_mtu && value_bytes_ <= plan_.limits.peer_bulk_bytes;
-  if (all.send_aways > kind_->send_aways + may_return) fail(Oracle::no_false_alarm, "a member sends its clients away");
+  const bool is_excused =
+      may_return && all.send_aways == kind_->send_aways + 1 && stage_.oracles.excuses(Excuse::second_send_away);
+  if (all.send_aways > kind_->send_aways && !is_excused)
+    fail(Oracle::no_false_alarm, "a member sends its clients away");
   if (kind_->id == Kind::cut_link && has_other_quorum && all.handovers == 0)
     fail(Oracle::avoids_sick_members, "the leader does not hand over");
   if (kind_->id == Kind::flapping_link && has_other_quorum && all.handovers < 2)

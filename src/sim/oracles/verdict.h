@@ -2,10 +2,13 @@
 #ifndef METASTORE_SIM_ORACLES_VERDICT_H_
 #define METASTORE_SIM_ORACLES_VERDICT_H_
 
+#include <array>
 #include <optional>
 #include <utility>
 
+#include "sim/oracles/excuse.h"
 #include "sim/oracles/violation.h"
+#include "sim/world/counts.h"
 
 namespace metastore::sim {
 
@@ -27,6 +30,16 @@ class Verdict {
   }
   /// Call it at the end of the run.
   void take_deferred() { take(std::exchange(deferred_, std::nullopt)); }
+  /// Counts a use, and returns true. So it is the last term of a condition.
+  bool excuses(Excuse excuse, std::uint64_t uses = 1) {
+    excused_[static_cast<std::size_t>(excuse)] += uses;
+    return true;
+  }
+  void count_excuses(Counts& counts) const {
+    for (std::size_t i = 0; i < excused_.size(); ++i)
+      counts.add("excuse: " + std::string(excuse_texts[i]), excused_[i]);
+  }
+
   const std::optional<Violation>& violation() const { return violation_; }
   const std::optional<Violation>& deferred() const { return deferred_; }
 
@@ -40,6 +53,7 @@ class Verdict {
   const bool is_fork_;
   std::optional<Violation> violation_;
   std::optional<Violation> deferred_;
+  std::array<std::uint64_t, std::size(excuse_texts)> excused_ = {};
 };
 
 }  // namespace metastore::sim

@@ -86,6 +86,7 @@ void LivenessChecks::check_promptness() {
   Oracles& oracles = stage_.oracles;
   if (oracles.promptness().is_due(stage_.world.now(), oracles.service().disturbed_at()))
     oracles.defer(oracles.promptness().check(stage_.world.now(), running_members()));
+  oracles.excuses(Excuse::hidden_outcome, oracles.promptness().take_doubts());
   const auto check = [this](const auto& clients) {
     for (const auto& client : clients) {
       if (const std::uint64_t number = client->asked_machine(); number > 0)

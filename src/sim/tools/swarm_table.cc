@@ -16,6 +16,11 @@ std::string row(const std::string& count, std::string_view name, std::string_vie
          std::string(remark) + "\n";
 }
 
+/// An excuse need not be used.
+bool is_missed(const std::pair<const std::string, std::uint64_t>& count) {
+  return count.second == 0 && !count.first.starts_with("excuse: ");
+}
+
 std::uint64_t number(std::string_view text) { return parse_count(text).value_or(0); }
 
 }  // namespace
@@ -55,7 +60,7 @@ bool SwarmTable::add(std::string_view line) {
 
 std::uint64_t SwarmTable::zeros() const {
   return static_cast<std::uint64_t>(
-      std::count_if(counts_.begin(), counts_.end(), [](const auto& count) { return count.second == 0; }));
+      std::count_if(counts_.begin(), counts_.end(), [](const auto& count) { return is_missed(count); }));
 }
 
 std::string SwarmTable::hashes() const {
@@ -66,7 +71,8 @@ std::string SwarmTable::hashes() const {
 
 std::string SwarmTable::rows() const {
   std::string text;
-  for (const auto& [name, count] : counts_) text += row(std::to_string(count), name, count == 0 ? "  <- never" : "");
+  for (const auto& [name, count] : counts_)
+    text += row(std::to_string(count), name, is_missed({name, count}) ? "  <- never" : "");
   return text + recoveries_.text();
 }
 

@@ -12,7 +12,8 @@ namespace metastore::sim {
 
 class Counts {
  public:
-  /// Several parts may add to one row. The first word says what it counts: fault, judged, done, mark or transport.
+  /// Several parts may add to one row. The first word says what it counts: fault, judged, done, mark, excuse or
+  /// transport.
   void add(std::string name, std::uint64_t count) { rows_[std::move(name)] += count; }
   /// 0 if no part has added this row.
   std::uint64_t of(const std::string& name) const { return rows_.contains(name) ? rows_.at(name) : 0; }

@@ -44,7 +44,7 @@ void WholeResponseOracle::on_turn(const Effects& effects) {
            limit == &Limits::memory_bytes_max;
   });
   for (const StreamEnd& end : effects.stream_ends) {
-    if (is_full && end.error == ErrorCode::reply_lost) {
+    if (is_full && end.error == ErrorCode::reply_lost && subject_.verdict.excuses(Excuse::lost_reply)) {
       calls_.erase(end.id);
       unfinished_.erase(end.id);
     } else {
@@ -53,7 +53,9 @@ void WholeResponseOracle::on_turn(const Effects& effects) {
   }
   for (const Reply& reply : effects.replies) {
     const auto* error = get_if<ErrorCode>(&reply.result);
-    if (error != nullptr && *error == ErrorCode::reply_lost && !is_full) on_end(reply.id, *error);
+    if (error != nullptr && *error == ErrorCode::reply_lost &&
+        !(is_full && subject_.verdict.excuses(Excuse::lost_reply)))
+      on_end(reply.id, *error);
   }
   fetches_ += effects.fetches.size();
   if (!unfinished_.empty() && fetches_ == 0 && effects.wake_at > subject_.loop->now() && !pressure_.is_short()) {
@@ -103,7 +105,9 @@ void WholeResponseOracle::on_end(RequestId id, std::optional<ErrorCode> error) {
         is_backup ? store.freed_bytes() - freed_before : store.unfreed_bytes() + store.freed_bytes() - freed_bytes_;
     ++given_up_;
     if (pinned > subject_.limits.pinned_bytes_max) return;
-    if (pressure_.may_be_full(12) && pinned > subject_.plan.limits.memory_bytes_max / 32) return;
+    if (pressure_.may_be_full(12) && pinned > subject_.plan.limits.memory_bytes_max / 32 &&
+        subject_.verdict.excuses(Excuse::tight_pin))
+      return;
     return fail(id, "is given up, although it pins " + std::to_string(pinned) + " bytes at most");
   }
   const bool is_over = error == ErrorCode::deadline_exceeded || error == ErrorCode::stopped ||

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/kv/cost.h"
+#include "core/raft/log.h"
 
 namespace metastore::sim {
 namespace {
@@ -32,6 +33,7 @@ void Pressure::on_input(const Input& input) {
 
 void Pressure::on_turn(const Effects& effects) {
   if (subject_.plan.uses_sockets) {
+    see_backlog(effects);
     run_.short_at = short_at();
     std::erase_if(run_.unread,
                   [this](const auto& one) { return unread_until(one.first, one.second) < subject_.world.now(); });
@@ -49,6 +51,20 @@ void Pressure::on_turn(const Effects& effects) {
   run_.room_percent = std::min(before, run_.last_room_percent);
   run_.room_percent_max = std::max(before, run_.last_room_percent);
   run_.may_lack_store = std::exchange(run_.was_staging, run_.is_staging) || run_.is_staging;
+}
+
+void Pressure::see_backlog(const Effects& effects) {
+  const Replica& replica = subject_.replica();
+  if (effects.checkpoint) run_.entries_bytes = replica.raft().unapplied_bytes();
+  for (const raft::LogWrite& write : effects.log_writes) {
+    for (const raft::Entry& entry : write.append) run_.entries_bytes += raft::size_bytes(entry);
+  }
+  // Large writes wait while more than a checkpoint's worth is unsaved, and a checkpoint waits for the log.
+  const bool awaits_log =
+      replica.progress().applied > replica.raft().persisted_index() &&
+      std::max(run_.entries_bytes, replica.store().unsaved_bytes()) > subject_.limits.checkpoint_bytes &&
+      subject_.verdict.excuses(Excuse::unread_request);
+  run_.awaited_log_at = awaits_log ? Instant::never() : std::min(run_.awaited_log_at, subject_.world.now());
 }
 
 void Pressure::produce(RequestId id, std::uint64_t bytes) {
@@ -92,8 +108,7 @@ Instant Pressure::unread_requests_at() const {
   if (!subject_.plan.uses_sockets) return {};
   const Replica& replica = subject_.replica();
   if (replica.progress().applied < replica.raft().last_index()) return subject_.world.now();
-  // Large writes wait for a checkpoint, and a checkpoint waits for the log.
-  return std::max({subject_.workers.engine->busy_at(), subject_.workers.log->busy_at(),
+  return std::max({subject_.workers.engine->busy_at(), std::min(run_.awaited_log_at, subject_.world.now()),
                    subject_.has_small_budget() ? subject_.network->clients_flowing_at(subject_.machine) : Instant()});
 }
 

@@ -45,7 +45,9 @@ class Pressure {
     std::map<RequestId, std::string> addresses;  ///< Of the open calls.
     std::map<std::string, Unread> unread;
     Instant short_at;
-    bool has_backlog = false;  ///< Without sockets, the plan itself charges the memory.
+    std::uint64_t entries_bytes = 0;  ///< Of the entries that no checkpoint has.
+    Instant awaited_log_at;           ///< When a backlog last waited for the log; never(): it still does.
+    bool has_backlog = false;         ///< Without sockets, the plan itself charges the memory.
     std::uint64_t gap_bytes = 0;
     std::uint64_t last_room_percent = 100;
     std::uint64_t room_percent = 100;
@@ -55,6 +57,7 @@ class Pressure {
     bool may_lack_store = false;
   };
 
+  void see_backlog(const Effects& effects);
   void produce(RequestId id, std::uint64_t bytes);
   /// The last moment at which the member can have held these responses. It may lie ahead.
   Instant unread_until(const std::string& address, const Unread& unread) const;

@@ -98,7 +98,11 @@ std::optional<Violation> PromptnessOracle::check(Instant now, const std::vector<
     Asked& asked = members_[member.id];
     const RunningMember* const leader = asked.calls.empty() ? nullptr : serving_leader(member, running);
     for (auto& [id, call] : asked.calls) {
-      if (!is_late(now, call, member, leader) || is_in_doubt(asked, call)) continue;
+      if (!is_late(now, call, member, leader)) continue;
+      if (is_in_doubt(asked, call)) {
+        ++doubts_;
+        continue;
+      }
       return Violation{Oracle::prompt_responses, now,
                        "request " + std::to_string(id.value()) + " of member " + hexadecimal(member.id.value()) +
                            " has no response after " + std::to_string((now - call.arrived).milliseconds()) +

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "sim/oracles/liveness/service.h"
@@ -33,8 +34,12 @@ class PromptnessOracle {
 
   /// The call's time begins, or begins again.
   void on_call(Instant now, MemberId member, RequestId id, Need need) { members_[member].calls[id] = {need, now, now}; }
-  /// The response has begun, or the call waits for another client.
-  void on_over(MemberId member, RequestId id) { checked_ += members_[member].calls.erase(id); }
+  /// The response has begun, or the call waits for another client. Returns whether it was timed.
+  bool on_over(MemberId member, RequestId id) {
+    const bool was_timed = members_[member].calls.erase(id) > 0;
+    checked_ += was_timed;
+    return was_timed;
+  }
   void on_stopping(MemberId member) { members_.erase(member); }
   /// Some member has written, committed or applied an entry.
   void on_log_moved(Instant now) { log_since_ = now; }
@@ -59,6 +64,8 @@ class PromptnessOracle {
   /// Requires: is_due().
   std::optional<Violation> check(Instant now, const std::vector<RunningMember>& running);
   std::uint64_t checked() const { return checked_; }
+  /// How often a call was late and in doubt, since the last call.
+  std::uint64_t take_doubts() { return std::exchange(doubts_, 0); }
 
  private:
   /// In each round, a call gets the bound, and then the time until its member has applied the leader's log.
@@ -94,6 +101,7 @@ class PromptnessOracle {
   Instant log_since_;   ///< never(): all running members have applied the whole log.
   Instant reordered_at_;
   std::uint64_t checked_ = 0;
+  std::uint64_t doubts_ = 0;
 };
 
 }  // namespace metastore::sim

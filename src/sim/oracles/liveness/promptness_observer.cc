@@ -117,9 +117,9 @@ void PromptnessObserver::on_input(const Input& input) {
   }
 }
 
-void PromptnessObserver::stop_timing(RequestId id) {
+bool PromptnessObserver::stop_timing(RequestId id) {
   run_.unconfirmed.erase(id);
-  promptness_.on_over(subject_.id, id);
+  return promptness_.on_over(subject_.id, id);
 }
 
 void PromptnessObserver::forget(RequestId id) {
@@ -176,11 +176,14 @@ void PromptnessObserver::see_waits_for_clients(const ReplicaStatus& status) {
   const bool is_short = !run_.calls.empty() && pressure_.is_short();
   for (const auto& [id, method] : run_.calls) {
     const bool may_lack_room = may_have_long_response(method) && (is_short || pressure_.may_fill_connection(id));
-    if (may_lack_room || (method == kv::Method::compact && !store().is_compacted())) stop_timing(id);
+    const bool may_be_pinned = method == kv::Method::compact && !store().is_compacted();
+    if ((may_lack_room || may_be_pinned) && stop_timing(id))
+      subject_.verdict.excuses(may_lack_room ? Excuse::no_room : Excuse::pinned_compaction);
   }
   // This alarm refuses the revocation for which the keep-alive of an expired lease waits.
   if (std::ranges::count(status.alarms, kv::AlarmType::corrupt, &kv::Alarm::type) == 0) return;
-  for (const auto& [id, waiting] : run_.keep_alives) stop_timing(id);
+  for (const auto& [id, waiting] : run_.keep_alives)
+    subject_.verdict.excuses(Excuse::alarmed_keep_alive, stop_timing(id));
 }
 
 void PromptnessObserver::see_log(const ReplicaStatus& status, const Effects& effects) {

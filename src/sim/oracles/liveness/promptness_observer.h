@@ -52,7 +52,8 @@ class PromptnessObserver {
   void on_request(const ClientRequest& request);
   /// None if the call may wait for another client.
   std::optional<Need> need_of(const ClientRequest& request) const;
-  void stop_timing(RequestId id);
+  /// Returns whether it was timed.
+  bool stop_timing(RequestId id);
   void forget(RequestId id);
   /// A keep-alive may wait for the lease checkpoint under way, but not for a later one. On slow disks, it would time
   /// out before the bound shows that.

@@ -114,18 +114,19 @@ bool MemoryOracles::lacks_credit(std::uint64_t connection) const {
 
 void MemoryOracles::check_reply(const Reply& reply, std::uint64_t free_bytes) {
   const auto* message = get_if<Bytes>(&reply.result);
-  if (message == nullptr || message->size() <= free_bytes || run_.was_fetched) return;
-  if (lacks_credit(run_.connections.at(reply.id)))
+  if (message == nullptr || message->size() <= free_bytes) return;
+  if (lacks_credit(run_.connections.at(reply.id)) &&
+      !(run_.was_fetched && subject_.verdict.excuses(Excuse::fetched_reply)))
     fail(Oracle::waits_for_credit, "call " + std::to_string(reply.id.value()) + " gets previous values without credit");
 }
 
 void MemoryOracles::check_part(std::uint64_t connection, const Chunk& chunk) {
   const Limits& limits = subject_.limits;
-  if (run_.was_fetched && chunk.message_bytes > 0) return;
-  if (lacks_credit(connection))
+  const bool may_be_fetched = run_.was_fetched && chunk.message_bytes > 0;
+  if (lacks_credit(connection) && !(may_be_fetched && subject_.verdict.excuses(Excuse::fetched_reply)))
     fail(Oracle::waits_for_credit, "call " + std::to_string(chunk.id.value()) + " gets a part without credit");
   // A new answer may begin ahead of the queue.
-  if (chunk.message_bytes > 0 && !chunk.is_of_backup) return;
+  if (may_be_fetched || (chunk.message_bytes > 0 && !chunk.is_of_backup)) return;
   std::uint64_t bytes = 0;
   for (const Bytes& part : chunk.parts) bytes += part.size();
   for (auto& [waiting, wait] : run_.waits) {

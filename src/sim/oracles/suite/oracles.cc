@@ -23,6 +23,7 @@ void Oracles::conclude(const History& history, std::span<ArchiveDisk* const> arc
 
 void Oracles::count(Counts& counts) const {
   const bool is_cluster = plan_.machines() > 1;
+  count_excuses(counts);
   if (plan_.tuning.archives) archives_.count(counts);
   counts.add("judged: O1 commits of leaders", raft_.commits.by_leaders());
   counts.add("judged: O1 leaders", raft_.elections.leaders());
