@@ -170,7 +170,7 @@ std::string Story::execute(const std::vector<std::string>& words, std::string_vi
   if (verb == "name") return name(words);
   if (verb == "status") return status();
   if (verb == "members") return members();
-  if (verb == "converge") return converge();
+  if (verb == "converge") return converge(input);
   if (verb == "leave_stream_silent" && plan_.uses_sockets) return leave_stream_silent(*simulation_, plan_.limits);
   if (verb == "ping_in_backlog" && plan_.uses_sockets) return ping_in_backlog(*simulation_);
   return act(words);
@@ -313,15 +313,21 @@ std::string Story::members() const {
          " alarms=" + std::to_string(leader.status().alarms.size()) + "\n";
 }
 
-std::string Story::converge() {
+std::string Story::converge(std::string_view input) {
   simulation_->conclude();
   while (step()) {
   }
   has_converged_ = true;
   if (!simulation_->is_over()) return "stopped\n";
   const auto& violation = simulation_->violation();
-  if (!violation) return "pass\n";
-  return "FAIL " + oracle_text(violation->oracle) + ": " + violation->message + "\n";
+  if (violation) return "FAIL " + oracle_text(violation->oracle) + ": " + violation->message + "\n";
+  const Counts counts = simulation_->report().counts;
+  std::string missed;
+  while (!input.empty()) {
+    const std::string row(take_line(input));
+    if (!is_prose(row) && counts.of(row) == 0) missed += "never: " + row + "\n";
+  }
+  return missed.empty() ? "pass\n" : missed;
 }
 
 std::string Story::act(const std::vector<std::string>& words) {

@@ -78,7 +78,8 @@ class Story {
   std::string status() const;
   /// As the leader knows them.
   std::string members() const;
-  std::string converge();
+  /// Each line of `input` names a row of the counts that must not be zero.
+  std::string converge(std::string_view input);
   std::string act(const std::vector<std::string>& words);
   /// Resolves a word that stands for a member: a number, a name that was assigned, "leader" (of the latest term), or
   /// "follower" and "other" (the first and second member that runs and does not lead). Returns "" if there is no such
