@@ -73,7 +73,7 @@ if part != 'threads'
     'oracles/kv/recorded_proposals.cc', 'oracles/raft/read_confirmations.cc',
     'oracles/kv/recorded_cluster.cc', 'oracles/kv/recorded_replies.cc', 'oracles/lease/countdown.cc',
     'oracles/models/expected_state.cc', 'oracles/suite/recording_oracles.cc', 'oracles/watch/recorded_watches.cc',
-    'oracles/calls/recorded_quotas.cc', 'oracles/models/quota_model.cc',
+    'oracles/calls/recorded_quotas.cc', 'oracles/models/quota_model.cc', 'oracles/liveness/stuck_leader.cc',
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, seeds_dep])
   sim_dep = declare_dependency(link_with: [sim_lib, explain_lib, sim_replay_lib],
     dependencies: [sim_oracles_dep, member_dep, recorder_dep, cli_dep])

@@ -94,6 +94,7 @@ std::optional<Finding> RecordingOracles::check(std::span<const Input> inputs, co
   }
   if (auto finding = watches_->on_turn_over(replica_, inputs, effects)) return finding;
   if (auto finding = check_calls(inputs, status, effects)) return finding;
+  if (auto finding = stuck_leader_.on_turn(dialogue_, effects, last.now)) return finding;
   return cluster_.on_turn(source_, replica_, status);
 }
 

@@ -8,9 +8,18 @@
 #include "sim/oracles/kv/recorded_proposals.h"
 #include "sim/oracles/kv/recorded_replies.h"
 #include "sim/oracles/lease/countdown.h"
+#include "sim/oracles/liveness/stuck_leader.h"
 #include "sim/oracles/watch/recorded_watches.h"
 
 namespace metastore::sim {
+
+/// All that a replay of one member can report.
+inline constexpr Oracle replay_oracles[] = {
+    Oracle::one_leader_one_log,    Oracle::quorum_serves,   Oracle::one_reply,
+    Oracle::no_needless_refusal,   Oracle::exact_quotas,    Oracle::valid_protocol,
+    Oracle::exact_permissions,     Oracle::members_agree,   Oracle::no_lost_write,
+    Oracle::strictly_serializable, Oracle::keeps_retention, Oracle::no_missed_event,
+    Oracle::response_per_revision, Oracle::expires_on_time, Oracle::replays_exactly};
 
 class RecordingOracles {
  public:
@@ -65,6 +74,7 @@ class RecordingOracles {
   std::optional<RecordedWatchOracle> watches_;
   std::optional<Countdown> countdown_;
   RefusalOracle refusals_{replica_, true};
+  StuckLeaderOracle stuck_leader_{replica_};
   std::set<std::pair<Instant, RequestId>> due_;
   struct Open {
     Instant due;
