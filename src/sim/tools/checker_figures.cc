@@ -4,6 +4,7 @@
 
 #include "core/base/integer.h"
 #include "core/base/urls.h"
+#include "sim/oracles/suite/recording_oracles.h"
 
 namespace metastore::sim {
 namespace {
@@ -18,9 +19,7 @@ std::int64_t sample_in(std::string_view text, const std::string& beginning) {
   return std::max<std::int64_t>(to_integer<std::int64_t>(digits).value_or(0), 0);
 }
 
-std::string violations_of(std::size_t oracle) {
-  return "violations_total{oracle=\"" + std::string(oracle_table[oracle].name) + "\",";
-}
+std::string violations_of(Oracle oracle) { return "violations_total{oracle=\"" + oracle_name(oracle) + "\","; }
 
 }  // namespace
 
@@ -33,8 +32,8 @@ CheckerFigures::CheckerFigures(std::string_view text)
       checked_until_{sample_in(text, "checked_timestamp_seconds")},
       checked_(Duration::nanoseconds(sample_in(text, "checked_seconds_total"))),
       skipped_(Duration::nanoseconds(sample_in(text, "skipped_seconds_total"))) {
-  for (std::size_t i = 0; i < std::size(oracle_table); ++i)
-    violations_[static_cast<Oracle>(i)] = static_cast<std::uint64_t>(sample_in(text, violations_of(i)));
+  for (const Oracle oracle : replay_oracles)
+    violations_[oracle] = static_cast<std::uint64_t>(sample_in(text, violations_of(oracle)));
 }
 
 Duration CheckerFigures::pass_until(WallTime time) {
@@ -79,8 +78,7 @@ std::string CheckerFigures::text(std::string_view member, WallTime now, Duration
   };
   describe("violations_total", "Violations of the guarantees.");
   for (const auto& [oracle, count] : violations_)
-    text +=
-        "metastore_checker_" + violations_of(static_cast<std::size_t>(oracle)) + label + std::to_string(count) + "\n";
+    text += "metastore_checker_" + violations_of(oracle) + label + std::to_string(count) + "\n";
   seconds("checked_timestamp_seconds", "Time of the newest turn that was checked.", checked_until_.unix_nanoseconds);
   seconds("covered_timestamp_seconds", "The same, or the present while the member is idle.",
           covered_until_.unix_nanoseconds);
