@@ -61,6 +61,7 @@ if part != 'threads'
     'faults/elect_during_install.cc', 'faults/faults.cc', 'faults/interventions.cc', 'faults/leader_transfer.cc',
     'faults/nemesis.cc', 'faults/operator.cc', 'faults/partitions.cc', 'faults/sender_loss.cc', 'faults/split_brain.cc',
     'faults/member_moves.cc', 'faults/read_during_install.cc', 'faults/repairs.cc', 'faults/rescues.cc',
+    'faults/rare_moments.cc',
     'oracles/storage/salvage.cc', 'oracles/storage/short_start.cc', 'cluster/trace_disk.cc', 'faults/sickness.cc',
     'faults/interrupted_set_up.cc', 'oracles/lease/late_renewals.cc', 'oracles/storage/defragments.cc',
     'oracles/storage/waste.cc',

@@ -9,7 +9,8 @@ Clients::Clients(Stage& stage, ClientTransports& transports, const std::vector<s
       users(stage, transports),
       stalling(stage, transports, machines),
       auditor(stage, transports, Client::Role::auditor, stage.plan.all_clients() + 1),
-      writer(stage, transports, Client::Role::writer, stage.plan.all_clients() + 2) {}
+      writer(stage, transports, Client::Role::writer, stage.plan.all_clients() + 2),
+      opportunist(stage, transports, Client::Role::hand, stage.plan.all_clients() + 3) {}
 
 void Clients::add_numbered(Stage& stage, ClientTransports& transports) {
   const Plan& plan = stage.plan;
@@ -44,7 +45,8 @@ void Clients::stop() {
 }
 
 bool Clients::are_idle() const {
-  return std::all_of(plain.begin() + 1, plain.end(), [](const auto& client) { return client->is_idle(); });
+  return opportunist.is_idle() &&
+         std::all_of(plain.begin() + 1, plain.end(), [](const auto& client) { return client->is_idle(); });
 }
 
 }  // namespace metastore::sim

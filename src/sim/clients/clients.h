@@ -35,6 +35,7 @@ struct Clients {
   std::vector<std::unique_ptr<Client>> plain;  ///< The surveyor is the first. The clients of lock clients come last.
   Client auditor;
   Client writer;
+  Client opportunist;  ///< Of RareMoments.
   std::vector<std::unique_ptr<Watcher>> watchers;
   std::vector<std::unique_ptr<LeaseClient>> lease_clients;
   std::vector<std::unique_ptr<LockClient>> lock_clients;

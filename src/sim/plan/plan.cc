@@ -322,6 +322,11 @@ void draw_length(Plan& plan) {
   for (std::uint64_t* count : {&plan.operations, &plan.work_max, &plan.faults_max, &plan.disasters_max}) *count *= 10;
 }
 
+void draw_rare_moments(Plan& plan) {
+  Prng prng(plan.seed, "plan rare moments");
+  if (prng.chance(1, 2)) plan.rare_moments = draw_scaled(prng, 2, 16);
+}
+
 void draw_backups(Plan& plan) {
   Prng prng(plan.seed, "plan backups");
   if (prng.chance(1, 2)) plan.backups = draw_scaled(prng, 1, 6);
@@ -547,6 +552,7 @@ Plan draw_plan(std::uint64_t seed, std::uint64_t members, std::string_view profi
   draw_oddities(plan);
   draw_rest(plan);
   draw_backups(plan);
+  draw_rare_moments(plan);
   draw_readers(plan);
   plan.members = members > 0 ? members : 1 + prng.weighted(profile.sizes.data(), profile.sizes.size());
   if (prng.chance(profile.sockets_percent, 100)) draw_sockets(plan);
@@ -607,7 +613,7 @@ Plan without_faults(Plan plan) {
   plan.backups = plan.sender_losses = plan.depositions = plan.rollbacks = plan.clones = 0;
   plan.forced_clusters = plan.conversions = plan.undialable = plan.moves = plan.disk_losses = 0;
   plan.writes_on = plan.reads_during_install = plan.adds_only_learners = plan.interrupts_set_up = false;
-  plan.stalling_groups = 0;
+  plan.stalling_groups = plan.rare_moments = 0;
   plan.salvages = plan.short_starts = plan.unsynced_kill_percent = plan.damaged_snapshot_percent = 0;
   plan.ends_with_scrub = plan.ends_with_second_cluster = plan.ends_with_corruption = plan.ends_with_sickness = false;
   const std::uint64_t segment_bytes = plan.limits.wal_segment_bytes;

@@ -135,6 +135,7 @@ struct Plan {
   std::uint64_t backups = 0;                   ///< Snapshot calls, from which clusters are restored.
   std::uint64_t sender_losses = 0;             ///< Leaders that die while a member receives their snapshot.
   std::uint64_t depositions = 0;               ///< Deposed leaders that reach only members without their entries.
+  std::uint64_t rare_moments = 0;              ///< Of each kind; see faults/rare_moments.h.
   bool interrupts_set_up = false;
   std::uint64_t rollbacks = 0;    ///< Members that go back to an older copy of their directory.
   std::uint64_t clones = 0;       ///< Second processes on such a copy.

@@ -90,6 +90,11 @@ void visit_cluster_and_clients(AnyPlan& plan, Field&& field) {
   field("backups", "Snapshot calls, from which clusters are restored", plan.backups);
   field("sender_losses", "leaders that die while they send a snapshot", plan.sender_losses);
   field("depositions", "deposed leaders that reach only members without their entries", plan.depositions);
+  field(
+      "rare_moments",
+      "calls or faults that are aimed at a half-applied entry, and as many at an uncommitted change of members and at "
+      "the install of a snapshot",
+      plan.rare_moments);
   field("interrupts_set_up", "the leader is cut off while it creates root", plan.interrupts_set_up);
   field("rollbacks", "members that go back to an older copy of their data", plan.rollbacks);
   field("disk_losses", "disks that are wiped or damaged; needs `auto_rejoin`", plan.disk_losses);

@@ -64,7 +64,10 @@ bool Simulation::step() {
   if (is_over_) return false;
   const bool has_happened = world_.step();
   stage_.work = world_.events() + hash_.bytes() / bytes_an_event;
-  for (std::size_t i = 0; i < machines_.size(); ++i) faults_.see(*machines_[i], i);
+  for (std::size_t i = 0; i < machines_.size(); ++i) {
+    faults_.see(*machines_[i], i);
+    rare_moments_.see(i + 1);
+  }
   clients_.backup_client.on_event();
   clients_.stalling.on_event();
   if (plan_.is_sequential) {
@@ -223,6 +226,7 @@ Counts Simulation::count() const {
   transports_.count(counts);
   faults_.interventions.count(counts);
   faults_.rescues.count(counts);
+  rare_moments_.count(counts);
   faults_.repairs.count(counts);
   faults_.sickness.count(counts);
   final_phase_.checkup().count(counts);

@@ -18,6 +18,7 @@
 #include "sim/clients/workload.h"
 #include "sim/cluster/machine.h"
 #include "sim/faults/faults.h"
+#include "sim/faults/rare_moments.h"
 #include "sim/history/history.h"
 #include "sim/oracles/suite/oracles.h"
 #include "sim/plan/action.h"
@@ -118,6 +119,7 @@ class Simulation {
   std::vector<std::unique_ptr<Machine>> machines_;
   Faults faults_;
   Clients clients_;
+  RareMoments rare_moments_{faults_.context, clients_};
   FinalPhase final_phase_{stage_, network_, transports_, machines_, faults_, clients_};
   LivenessChecks liveness_checks_{stage_, network_, machines_, faults_, clients_};
   bool is_over_ = false;
