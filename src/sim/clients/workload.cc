@@ -14,6 +14,7 @@ constexpr std::int64_t ttl_seconds_too_large = 9'000'000'001;
 
 Request Workload::draw(Instant now) {
   if (room_steps_ > 0) return make_room();
+  if (plan_.limits.memory_bytes_max < no_bound && rewrites_.chance(1, 40)) return draw_rewrite();
   if (plan_.traffic_percent > 0 && prng_.below(100) < plan_.traffic_percent) return traffic_.draw(now);
   switch (static_cast<Kind>(prng_.weighted(plan_.mix.data(), plan_.mix.size()))) {
     case Kind::put:
@@ -265,6 +266,16 @@ Txn Workload::draw_txn() {
   for (std::vector<TxnOp>* branch : {&txn.success, &txn.failure}) {
     std::set<std::string> used;
     for (std::uint64_t i = prng_.below(4); i > 0; --i) branch->push_back(draw_txn_op(used, may_write, true));
+  }
+  return txn;
+}
+
+Txn Workload::draw_rewrite() {
+  Txn txn;
+  const std::uint64_t count = draw_scaled(rewrites_, 1, plan_.limits.txn_ops_max);
+  for (auto seen = seen_.begin(); seen != seen_.end() && txn.success.size() < count; ++seen) {
+    if (seen->first.starts_with("key/"))
+      txn.success.emplace_back(Put{.key = seen->first, .value = "", .keeps_value = true});
   }
   return txn;
 }

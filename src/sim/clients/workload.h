@@ -45,6 +45,8 @@ class Workload {
   Comparison draw_comparison();
   TxnOp draw_txn_op(std::set<std::string>& used, bool may_write, bool may_nest);
   Txn draw_txn();
+  /// Stores many values again, by ignore_value.
+  Txn draw_rewrite();
   Compact draw_compact();
   Request draw_malformed();
   Grant draw_grant();
@@ -60,6 +62,7 @@ class Workload {
   Prng prng_;
   Prng rarities_;  ///< For options that few requests use.
   Prng whole_hashes_;
+  Prng rewrites_{plan_.seed, "rewrites"};
   std::uint64_t values_ = 0;
   std::int64_t leases_asked_ = 0;
   std::int64_t compacted_ = 0;  ///< The revision that was asked for last.

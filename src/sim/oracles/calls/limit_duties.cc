@@ -75,6 +75,8 @@ void LimitDutyOracle::on_turn(const ReplicaStatus& status, const Effects& effect
   for (const Envelope& envelope : effects.messages) {
     const auto* append = get_if<raft::AppendRequest>(&envelope.message);
     if (append != nullptr && !append->entries.empty()) check_append(envelope.to, *append);
+    if (holds_alternative<ProposalRefused>(envelope.message))
+      refused_forwards_ += std::ranges::count(effects.log_lines, &Limits::memory_bytes_max, limit_of) > 0;
     if (const auto* part = get_if<SnapshotPart>(&envelope.message)) check_part(envelope.to, *part);
   }
   check_readers(effects);
@@ -185,6 +187,7 @@ void LimitDutyOracle::fail(Limit limit, const std::string& what) {
 
 void LimitDutyOracle::count(Counts& counts) const {
   counts.add("judged: O10 requests that a limit had to refuse", refusals_);
+  if (refused_forwards_ > 0) counts.add("mark: writes that only the leader refused for its memory", refused_forwards_);
 }
 
 }  // namespace metastore::sim

@@ -72,6 +72,7 @@ class LimitDutyOracle {
   const Subject& subject_;
   Run run_;
   std::uint64_t refusals_ = 0;
+  std::uint64_t refused_forwards_ = 0;  ///< For the memory.
 };
 
 }  // namespace metastore::sim
