@@ -61,14 +61,14 @@ if part != 'threads'
     'faults/elect_during_install.cc', 'faults/faults.cc', 'faults/interventions.cc', 'faults/leader_transfer.cc',
     'faults/nemesis.cc', 'faults/operator.cc', 'faults/partitions.cc', 'faults/sender_loss.cc', 'faults/split_brain.cc',
     'faults/member_moves.cc', 'faults/read_during_install.cc', 'faults/repairs.cc', 'faults/rescues.cc',
-    'faults/rare_moments.cc',
+    'faults/rare_moments.cc', 'faults/bulk_jobs.cc',
     'oracles/storage/salvage.cc', 'oracles/storage/short_start.cc', 'cluster/trace_disk.cc', 'faults/sickness.cc',
     'faults/interrupted_set_up.cc', 'oracles/lease/late_renewals.cc', 'oracles/storage/defragments.cc',
     'oracles/storage/waste.cc',
     'run/final_phase.cc', 'run/liveness_checks.cc', 'run/raw_streams.cc', 'run/scenario.cc', 'run/simulation.cc',
     'tools/recovery_table.cc', 'tools/swarm_table.cc',
     include_directories: root_inc, dependencies: [member_dep, api_dep, proto_dep, xxhash_dep, seeds_dep],
-    override_options: 'unity_size=44')
+    override_options: 'unity_size=47')
   # The oracles of recordings.
   sim_replay_lib = static_library('sim_replay',
     'oracles/kv/recorded_proposals.cc', 'oracles/raft/read_confirmations.cc',

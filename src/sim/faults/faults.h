@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sim/clients/client.h"
+#include "sim/faults/bulk_jobs.h"
 #include "sim/faults/deposed_leader.h"
 #include "sim/faults/directory_copies.h"
 #include "sim/faults/disasters.h"
@@ -59,6 +60,7 @@ struct Faults {
   Rescues rescues{context};
   Repairs repairs{context, partitions, cluster_operator, disk_losses};
   Sickness sickness{context};
+  BulkJobs bulk_jobs{context, cluster_operator};
 };
 
 }  // namespace metastore::sim

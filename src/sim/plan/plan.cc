@@ -290,7 +290,7 @@ void draw_moves(Plan& plan) {
 
 void draw_slow_connects(Plan& plan) {
   Prng prng(plan.seed, "plan slow connects");
-  if (plan.machines() > 1 && !plan.ends_with_sickness && prng.chance(1, 10))
+  if (plan.machines() > 1 && !plan.is_timed() && prng.chance(1, 10))
     plan.peers.network.connect_delay_max = prng.between(Duration::milliseconds(200), Duration::seconds(6));
 }
 
@@ -385,7 +385,7 @@ void draw_sockets(Plan& plan) {
 /// Real members have both sockets and a memory limit.
 void draw_deployment(Plan& plan) {
   Prng prng(plan.seed, "plan deployment");
-  const bool has_own_limits = plan.limits.memory_bytes_max < no_bound || plan.ends_with_sickness;
+  const bool has_own_limits = plan.limits.memory_bytes_max < no_bound || plan.is_timed();
   if (has_own_limits || plan.value_bytes_max > 12'000 || plan.adds_only_learners) return;
   if (!prng.chance(plan.uses_sockets ? 60 : 19, 100)) return;
   if (!plan.uses_sockets) draw_sockets(plan);
@@ -475,6 +475,7 @@ void draw_prefix_quotas(Plan& plan) {
 }
 
 void draw_damage(Plan& plan) {
+  if (plan.ends_with_bulk_jobs) return;
   Prng prng(plan.seed, "plan damage");
   if (prng.chance(1, 3)) plan.damaged_snapshot_percent = static_cast<std::uint32_t>(prng.between(20, 70));
   if (plan.is_in_memory) return;
@@ -486,7 +487,7 @@ void draw_damage(Plan& plan) {
 }
 
 void draw_repairs(Plan& plan) {
-  if (plan.ends_with_sickness) return;
+  if (plan.is_timed()) return;
   Prng prng(plan.seed, "plan repairs");
   // Their reports of hashes may come after the leader's timeout.
   if (plan.is_in_memory || plan.has_slow_disks() || plan.peers.network.connect_delay_max > Duration()) return;
@@ -616,6 +617,7 @@ Plan without_faults(Plan plan) {
   plan.stalling_groups = plan.rare_moments = 0;
   plan.salvages = plan.short_starts = plan.unsynced_kill_percent = plan.damaged_snapshot_percent = 0;
   plan.ends_with_scrub = plan.ends_with_second_cluster = plan.ends_with_corruption = plan.ends_with_sickness = false;
+  plan.ends_with_bulk_jobs = false;
   const std::uint64_t segment_bytes = plan.limits.wal_segment_bytes;
   plan.limits = Limits();
   plan.gap_bytes = 0;

@@ -213,7 +213,8 @@ struct Plan {
   bool ends_with_scrub = false;  ///< For these three, see faults/repairs.h.
   bool ends_with_second_cluster = false;
   bool ends_with_corruption = false;
-  bool ends_with_sickness = false;  ///< In place of those; see faults/sickness.h.
+  bool ends_with_sickness = false;   ///< In place of those; see faults/sickness.h.
+  bool ends_with_bulk_jobs = false;  ///< The same; see faults/bulk_jobs.h.
 
   /// How members that a quorum does not need stay broken, until that quorum has served all clients. All zero: none
   /// does.
@@ -236,6 +237,8 @@ struct Plan {
   }
   /// Whether a vote can take longer than an election timeout, although no disk stalls.
   bool has_slow_disks() const { return disk.work_max * 2 > election_timeout; }
+  /// Whether the run ends with bounds that assume healthy links and the limits of its profile.
+  bool is_timed() const { return ends_with_sickness || ends_with_bulk_jobs; }
   bool has_users() const { return users > 0 && keys > 0; }
   std::uint64_t user_clients() const { return has_users() ? std::min(users, clients) : 0; }
   bool is_calm() const { return fault_weights == std::array<std::uint32_t, fault_kinds>{}; }

@@ -174,6 +174,26 @@ void shape_sick_member(Plan& plan, Prng& prng) {
   plan.limits.append_window_bytes_max = 16'000;
 }
 
+/// A short and healthy run, in which only round trips take time. Small messages give each job many parts.
+void shape_bulk_jobs(Plan& plan, Prng& prng) {
+  plan = without_faults(plan);
+  shape_distant(plan, prng);
+  plan.ends_with_bulk_jobs = true;
+  plan.tuning = {.trace_bytes = plan.tuning.trace_bytes, .avoids_sick_members = true};
+  plan.operations = 400;
+  plan.newcomers = 1;
+  plan.member_change_interval_max = plan.election_timeout = Duration::seconds(1);
+  plan.heartbeat_interval = plan.checkpoint_interval = Duration::milliseconds(100);
+  plan.disk.work_max = plan.disk.work_min * 2;
+  plan.peers.network.piece_bytes_max = 0;
+  plan.peers.network.window_bytes = plan.limits.append_window_bytes_max;
+  plan.limits.wal_segment_bytes = 262'144;
+  plan.limits.log_entries_kept = 400;
+  plan.limits.snapshot_part_bytes = plan.limits.append_message_bytes_max = 2'000;
+  plan.limits.promotion_lag_entries_max = 5;
+  plan.limits.peer_settled_ms = 100;
+}
+
 /// Draws the features of the other profiles independently, so that they meet.
 void shape_mixed(Plan& plan, Prng& prng) {
   if (plan.has_users()) shape_users(plan, prng);
@@ -242,9 +262,11 @@ constexpr Profile all_profiles[] = {
      "`--engine=memory`; only the network fails"},
     {"sick_member",     4, {0, 1, 8, 1, 2},    100,  25,   0,   0, shape_sick_member,
      "one lasting fault: hung disks, or links that are slow, cut, or drop large packets"},
-    {"mixed",          18, {2, 1, 12, 0, 1},    20,  50,  25,  60, shape_mixed,
+    {"mixed",          16, {2, 1, 12, 0, 1},    20,  50,  25,  60, shape_mixed,
      "features of the other profiles, drawn independently: users beside conversions, slow disks beside lease "
      "checkpoints, snapshots beside reads from disk", 20},
+    {"bulk_jobs",       2, {0, 0, 3, 0, 1},      0,   0,   0,   0, shape_bulk_jobs,
+     "a catch-up, a snapshot, a mass expiry and a promotion under load, each timed in round trips"},
 };
 // clang-format on
 

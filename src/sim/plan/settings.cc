@@ -195,6 +195,8 @@ void visit_faults(AnyPlan& plan, Field&& field) {
   field("salvages", "copies of a log that are damaged and salvaged", plan.salvages);
   field("short_starts", "starts with too little memory, on a copy of a member's data", plan.short_starts);
   field("ends_with_sickness", "after the checkup, a lasting fault of disks or links", plan.ends_with_sickness);
+  field("ends_with_bulk_jobs", "after the checkup, long jobs are timed; needs the profile `bulk_jobs`",
+        plan.ends_with_bulk_jobs);
   field("ends_with_scrub", "after the checkup, a running member's disk is damaged; needs a short `scrub_interval_ms`",
         plan.ends_with_scrub);
   field("ends_with_second_cluster",

@@ -47,6 +47,9 @@ void FinalPhase::on_event(bool has_happened) {
   if (checkup_.has_begun() && stage_.plan.ends_with_sickness) {
     if (!faults_.sickness.has_begun() && checkup_.go_on()) faults_.sickness.begin();
     is_over_ = faults_.sickness.is_over();
+  } else if (checkup_.has_begun() && stage_.plan.ends_with_bulk_jobs) {
+    if (!faults_.bulk_jobs.has_begun() && checkup_.go_on()) faults_.bulk_jobs.begin();
+    is_over_ = faults_.bulk_jobs.is_over();
   } else if (checkup_.has_begun()) {
     if (!faults_.repairs.has_begun() && checkup_.go_on()) faults_.repairs.begin(final_bound());
     is_over_ = faults_.repairs.is_over();

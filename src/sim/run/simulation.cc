@@ -229,6 +229,7 @@ Counts Simulation::count() const {
   rare_moments_.count(counts);
   faults_.repairs.count(counts);
   faults_.sickness.count(counts);
+  faults_.bulk_jobs.count(counts);
   final_phase_.checkup().count(counts);
   clients_.backup_client.count(counts);
   clients_.stalling.count(counts);
