@@ -25,14 +25,15 @@ std::uint64_t number_at_start(BytesView text, int base) {
 
 }  // namespace
 
-Client::Client(Scene& scene, const ClientPlan& plan)
-    : scene_(scene), plan_(plan), origin_(scene.world.now()), socket_(scene.world, plan, *this) {
+Client::Client(Scene& scene, const ClientPlan& plan, Instant origin)
+    : scene_(scene), plan_(plan), origin_(origin), socket_(scene.world, plan, *this) {
   Instant first = Instant::never();
   for (const Caller& caller : plan.callers) {
     streams_.push_back({caller, origin_ + caller.starts});
     first = std::min(first, streams_.back().next_at);
   }
   timer_ = scene_.world.at(first, *this);
+  if (plan.is_old) open();
 }
 
 bool Client::has_prompt_work() const {
@@ -249,6 +250,7 @@ void Client::on_data(Stream& stream, std::uint64_t bytes) {
   const Caller& caller = stream.caller;
   stream.received_bytes += bytes;
   stream.call->received_bytes += bytes;
+  stream.call->answered = std::min(stream.call->answered, socket_.stamp().written);
   grant(stream);
   if (caller.work == Work::keep_alive) return finish(stream, CallEnd::done);
   if (caller.work != Work::watch || caller.pace == Pace::paused) return;

@@ -26,6 +26,7 @@ struct Call {
   Instant began = Instant::never();
   Instant behind_since = Instant::never();  ///< Since then, the member may have been waiting for the client.
   Instant paused_since = Instant::never();  ///< Since then, only the client has kept a large message unfinished.
+  Instant answered = Instant::never();      ///< When the member wrote its first data.
   Instant finished = Instant::never();
   Stamp ended = {Instant::never(), Instant::never()};
   CallEnd end = CallEnd::open;
@@ -43,8 +44,8 @@ struct Scene {
 
 class Client final : private port::ConnectionUser, private port::Task {
  public:
-  /// The times of the plan count from now. Both arguments outlive this.
-  Client(Scene& scene, const ClientPlan& plan);
+  /// The times of the plan count from `origin`. The scene and the plan outlive this.
+  Client(Scene& scene, const ClientPlan& plan, Instant origin);
   Socket& socket() { return socket_; }
   /// Whether a prompt call is open or still to come.
   bool has_prompt_work() const;

@@ -19,6 +19,11 @@ bool was_ended(const Call& call) { return call.end == CallEnd::reset || call.end
 bool has_failed(const Call& call) { return was_ended(call) || call.end == CallEnd::refused; }
 bool is_upload(const Call& call) { return call.caller->work == Work::put; }
 
+/// Whether it needs room for a large response, and no other call of its connection is in its way.
+bool queues(const Call& call) {
+  return call.caller->work == Work::get && call.caller->bytes > 100'000 && call.client->route != Route::shared;
+}
+
 Duration time_of(const Call& call, const Observed& run) {
   return std::min(call.finished, run.ended) - std::min(call.began, run.ended);
 }
@@ -43,6 +48,7 @@ class Judge {
     Instant first_end = Instant::never();
     for (const Call& call : run_.calls) {
       call.caller->pace == Pace::prompt ? check_prompt(call) : check_neighbour(call);
+      if (queues(call)) check_overtaking(call);
       if (was_ended(call)) first_end = std::min(first_end, call.ended.written);
     }
     for (const ClientPlan& client : plan_.clients) {
@@ -105,6 +111,22 @@ class Judge {
             name_of(call) + ", begun at " + text_of(call.began - run_.began) +
                 (call.end == CallEnd::open ? ", is still open after " : ", takes ") + times + ", so the bound is " +
                 text_of(bound));
+  }
+
+  /// Connections that wait for room are served from both ends in turn. So for each one that is ahead, one may pass.
+  void check_overtaking(const Call& call) {
+    const Instant waited_until = std::min({call.answered, call.ended.earliest, run_.ended});
+    if (waited_until <= call.began + allowance * 2) return;
+    std::uint64_t ahead = 0;
+    std::uint64_t passed = 0;
+    for (const Call& other : run_.calls) {
+      const bool is_later = other.began > call.began + allowance;
+      ahead += !is_later && !is_upload(other) && std::min(other.answered, other.finished) > call.began;
+      passed += is_later && queues(other) && other.answered + allowance < waited_until;
+    }
+    if (passed > ahead + 8)
+      violate("seldom-overtaken", name_of(call) + " is passed by " + std::to_string(passed) +
+                                      " later calls, and only " + std::to_string(ahead) + " were ahead of it");
   }
 
   void check_neighbour(const Call& call) {

@@ -53,6 +53,10 @@ class Drawing {
       place(caller, route);
     }
     spread_fast_calls();
+    if (prng_.chance(1, 3)) plan_.disk_time = prng_.between(ms(2), ms(10));
+    if (prng_.chance(1, 2)) {
+      for (ClientPlan& client : plan_.clients) client.is_old = prng_.chance(1, 2);
+    }
     return std::move(plan_);
   }
 
@@ -185,7 +189,7 @@ std::string kind_of(const Caller& caller) {
 
 std::string route_of(const ClientPlan& client) {
   return " by " + std::string(route_names[static_cast<std::size_t>(client.route)]) +
-         (client.stops_reading ? " (socket unread)" : "");
+         (client.stops_reading ? " (socket unread)" : "") + (client.is_old ? " (old connection)" : "");
 }
 
 }  // namespace
@@ -206,8 +210,9 @@ std::string describe(const ClientPlan& client, const Caller& caller) {
 
 std::string describe(const CrowdPlan& plan) {
   std::string text = "seed " + std::to_string(plan.seed) + ": " + std::to_string(plan.memory_bytes >> 20) +
-                     " MiB of memory; " + std::to_string(plan.neighbours) + " neighbours can hold " +
-                     std::to_string(plan.held_bytes_max >> 20) + " MiB, so " +
+                     " MiB of memory; jobs of the disk take up to " +
+                     std::to_string(plan.disk_time.nanoseconds() / 1'000) + " us; " + std::to_string(plan.neighbours) +
+                     " neighbours can hold " + std::to_string(plan.held_bytes_max >> 20) + " MiB, so " +
                      (plan.has_memory() ? "the member has memory\n" : "memory may run out\n");
   std::map<std::string, std::uint64_t> kinds;
   Duration last_start;

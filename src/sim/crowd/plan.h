@@ -43,7 +43,7 @@ struct Caller {
   std::uint64_t bytes_a_second = 0;  ///< Of a slow stream on a shared connection. 0: only the link limits it.
 };
 
-/// One connection. It opens when its first caller starts.
+/// One connection. A new one opens when its first caller starts.
 struct ClientPlan {
   std::string host;
   Route route = Route::grpc;
@@ -51,6 +51,7 @@ struct ClientPlan {
   Duration delay = Duration::microseconds(250);
   bool stops_reading = false;  ///< Otherwise a paused download keeps its stream's window shut.
   bool pings = false;
+  bool is_old = false;  ///< It opens before the set-up, and is idle for longer than client_stall_ms.
   std::vector<Caller> callers = {};
 };
 
@@ -65,7 +66,8 @@ struct Mix {
 struct CrowdPlan {
   std::uint64_t seed = 0;
   std::uint64_t memory_bytes = 0;
-  ClientPlan set_up;  ///< Stores the values, before all others.
+  Duration disk_time = Duration::microseconds(300);  ///< The longest job.
+  ClientPlan set_up;                                 ///< Stores the values, before all others.
   std::vector<ClientPlan> clients;
   std::uint64_t neighbours = 0;
   bool has_hung_backups = false;  ///< As many as backups_max.

@@ -19,8 +19,8 @@ namespace {
 /// A prompt call that is open for so long after the calling time has missed every bound.
 constexpr Duration overtime = Duration::seconds(30);
 constexpr Duration sample_interval = Duration::milliseconds(10);
-constexpr WorkerLatency disk_latency{Duration::microseconds(50), Duration::microseconds(300),
-                                     Duration::microseconds(20), 0, Duration()};
+/// The values reach the engine in this time, so that the cache may drop them.
+constexpr Duration set_up_time = Duration::seconds(4);
 
 server::MemberOptions member_options(const CrowdPlan& plan) {
   server::MemberOptions options;
@@ -52,12 +52,11 @@ class CrowdRun final : private port::Logger, private port::Supervisor {
     member_ = std::move(booted).value();
     run_for(Duration::seconds(2));
     if (!scene_.network.is_accepting()) return {.failure = "it accepts no connections"};
-    clients_.push_back(std::make_unique<Client>(scene_, plan_.set_up));
-    // The values reach the engine, so that the cache may drop them.
-    run_for(Duration::seconds(4));
-    observed_.began = scene_.world.now();
-    for (const ClientPlan& client : plan_.clients) clients_.push_back(std::make_unique<Client>(scene_, client));
-    run_for(calling_time + Duration::milliseconds(200));
+    clients_.push_back(std::make_unique<Client>(scene_, plan_.set_up, scene_.world.now()));
+    observed_.began = scene_.world.now() + set_up_time;
+    for (const ClientPlan& client : plan_.clients)
+      clients_.push_back(std::make_unique<Client>(scene_, client, observed_.began));
+    run_for(set_up_time + calling_time + Duration::milliseconds(200));
     while (scene_.world.now() < observed_.began + calling_time + overtime && observed_.failure.empty() &&
            std::ranges::any_of(clients_, &Client::has_prompt_work))
       run_for(Duration::milliseconds(100));
@@ -69,6 +68,7 @@ class CrowdRun final : private port::Logger, private port::Supervisor {
 
  private:
   std::unique_ptr<port::Worker> worker(std::string_view name) {
+    const WorkerLatency disk_latency{plan_.disk_time / 6, plan_.disk_time, Duration::microseconds(20), 0, Duration()};
     return std::make_unique<WorkerSim>(scene_.world, Prng(plan_.seed, name), disk_latency);
   }
 
