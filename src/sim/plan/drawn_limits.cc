@@ -76,6 +76,7 @@ constexpr DrawnLimit drawn_limits[] = {
     METASTORE_DRAWN(peer_urgent_bytes_max, 4'096, 1'000'000),
     METASTORE_DRAWN(peer_silence_ms, 2'000, 20'000),
     METASTORE_DRAWN(peer_settled_ms, 1, 5'000),
+    METASTORE_DRAWN(promotion_lag_entries_max, 1, 20),
 };
 #undef METASTORE_DRAWN
 

@@ -1,5 +1,6 @@
 #include "sim/oracles/raft/matches.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -16,11 +17,17 @@ std::optional<Violation> MatchOracle::on_peer(Instant now, Term term, MemberId p
                        std::to_string(match.value())};
 }
 
-std::optional<Violation> MatchOracle::on_promotion(Instant now, MemberId learner, LogIndex committed) const {
+void MatchOracle::on_commit(Instant now, LogIndex committed, Duration age) {
+  if (committed != (young_.empty() ? old_ : young_.back().second)) young_.emplace_back(now + age, committed);
+  for (; !young_.empty() && young_.front().first <= now; young_.pop_front()) old_ = young_.front().second;
+}
+
+std::optional<Violation> MatchOracle::on_promotion(Instant now, MemberId learner, LogIndex committed,
+                                                   std::uint64_t lag_max) const {
   const auto found = matches_.find(learner);
   const std::uint64_t match = found == matches_.end() ? 0 : found->second.value();
   const std::uint64_t last = committed.value();
-  if (match >= last / 10 * 9) return std::nullopt;
+  if (match >= last / 10 * 9 && match + lag_max >= std::min(old_.value(), last)) return std::nullopt;
   return Violation{Oracle::no_early_promotion, now,
                    "learner " + std::to_string(learner.value()) + " is promoted although it has acknowledged only " +
                        std::to_string(match) + " of " + std::to_string(last) + " entries"};

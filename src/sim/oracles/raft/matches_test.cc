@@ -25,12 +25,15 @@ TEST_CASE(
 TEST_CASE("a learner that lacks more than a tenth of the log is not promoted") {
   MatchOracle oracle;
   const MemberId learner(2);
-  CHECK(oracle.on_promotion(at(1), learner, LogIndex(20))->oracle == Oracle::no_early_promotion);
+  CHECK(oracle.on_promotion(at(1), learner, LogIndex(20), 0)->oracle == Oracle::no_early_promotion);
   CHECK(!oracle.on_peer(at(1), Term(1), learner, LogIndex(17)));
-  CHECK(oracle.on_promotion(at(1), learner, LogIndex(20))->message ==
+  CHECK(oracle.on_promotion(at(1), learner, LogIndex(20), 0)->message ==
         "learner 2 is promoted although it has acknowledged only 17 of 20 entries");
   CHECK(!oracle.on_peer(at(2), Term(1), learner, LogIndex(18)));
-  CHECK(!oracle.on_promotion(at(2), learner, LogIndex(20)));
+  CHECK(!oracle.on_promotion(at(2), learner, LogIndex(20), 0));
+  oracle.on_commit(at(2), LogIndex(20), Duration());
+  CHECK(oracle.on_promotion(at(3), learner, LogIndex(20), 0));
+  CHECK(!oracle.on_promotion(at(3), learner, LogIndex(20), 2));
 }
 
 TEST_CASE("a peer that lacks the start of the leader's log gets a snapshot, unless its rejection is late") {

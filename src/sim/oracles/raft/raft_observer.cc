@@ -124,7 +124,8 @@ void RaftObserver::check_elections(const ReplicaStatus& status, const Effects& e
       const std::optional<MembershipChange> change = decode_membership_change(entry.data.view());
       if (change->successor) oracles_.replaced.insert(change->member.id);
       if (change->kind != MembershipChange::Kind::promote) continue;
-      subject_.verdict.take(matches_.on_promotion(now, change->member.id, committed_));
+      subject_.verdict.take(
+          matches_.on_promotion(now, change->member.id, committed_, subject_.limits.promotion_lag_entries_max));
     }
   }
 }
@@ -141,6 +142,7 @@ void RaftObserver::check_commits(const ReplicaStatus& status) {
     }
   }
   committed_ = status.commit_index;
+  matches_.on_commit(subject_.world.now(), committed_, subject_.replica().config().election_timeout * 2);
   subject_.verdict.take(
       oracles_.commits.on_turn(subject_.world.now(), subject_.id,
                                {status.term, committed_, risen_, status.is_leader, raft.conf_state().voters}));
