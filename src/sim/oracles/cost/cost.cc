@@ -27,6 +27,7 @@ void CostOracle::on_input(const Input& input) {
   if (holds_alternative<ClientRequest>(event) || holds_alternative<StreamRequest>(event) ||
       holds_alternative<StreamOpened>(event) || (envelope != nullptr && is_request(envelope->message)))
     ++run_.spell.work, ++run_.spell.reads;
+  if (envelope != nullptr && holds_alternative<StateHash>(envelope->message)) run_.hash_reports = 0;
   if (const auto* link = get_if<LinkChanged>(&event)) run_.is_blocked[link->peer] = link->is_blocked;
   // A link is blocked if either end says so.
   if (const auto* from = get_if<PeerReported>(&event))
@@ -129,6 +130,13 @@ void CostOracle::check_messages(const Effects& effects) {
   Spell& spell = run_.spell;
   for (const Envelope& envelope : effects.messages) {
     if (const auto* append = get_if<raft::AppendRequest>(&envelope.message)) on_append(envelope.to, *append);
+    // Without a term or an index, it is a question.
+    const auto* report = get_if<StateHash>(&envelope.message);
+    if (report != nullptr && report->term != Term() && report->index != LogIndex()) {
+      const std::pair hash(report->term, report->index);
+      if (std::exchange(run_.hash, hash) != hash) run_.hash_reports = 0;
+      demand(++run_.hash_reports, subject_.plan.machines(), "reports of one state hash");
+    }
     spell.messages += !holds_alternative<SnapshotPart>(envelope.message);
   }
   const auto beats = static_cast<std::uint64_t>(8 + (subject_.loop->now() - spell.since).nanoseconds() /

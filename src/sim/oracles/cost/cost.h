@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 #include "sim/oracles/subject.h"
 
@@ -67,6 +68,8 @@ class CostOracle {
     std::uint64_t unsynced_bytes = 0;
     std::uint64_t syncs_awaited = 0;  ///< At most, by the longest queue since it was last empty.
     Spell spell = {};
+    std::pair<Term, LogIndex> hash = {};  ///< The last state hash that it has reported.
+    std::uint64_t hash_reports = 0;       ///< Of that hash, since a peer has last asked for one.
   };
 
   /// A checkpoint is due after its interval, or after many changes. It writes each change once.
