@@ -82,6 +82,7 @@ void LimitDutyOracle::on_turn(const ReplicaStatus& status, const Effects& effect
   check_readers(effects);
   check_watchers();
   check_memory(status, effects);
+  check_marks(effects);
   check_compaction(status);
 }
 
@@ -157,6 +158,18 @@ void LimitDutyOracle::check_memory(const ReplicaStatus& status, const Effects& e
   if (values.cached_bytes() > limits().value_cache_bytes && effects.wake_at > subject_.loop->now() &&
       values.can_drop(std::min(run_.saved_revision, replica.holds().floor())))
     fail(&Limits::value_cache_bytes, "keeps values that a checkpoint covers");
+}
+
+void LimitDutyOracle::check_marks(const Effects& effects) {
+  const LogIndex compacted = subject_.replica().raft().compacted_index();
+  if (!run_.marked) run_.marked = compacted;
+  bool appends = false;
+  for (const raft::LogWrite& write : effects.log_writes) {
+    if (write.mark) run_.marked = write.mark->index;
+    appends = appends || !write.append.empty();
+  }
+  if (std::exchange(run_.left_memory, compacted) >= run_.marked->plus(limits().mark_entries) && appends)
+    fail(&Limits::mark_entries, "writes no mark for compacted entries");
 }
 
 void LimitDutyOracle::check_compaction(const ReplicaStatus& status) {

@@ -49,6 +49,8 @@ class LimitDutyOracle {
     Revision saved_revision;
     LogIndex saved_index;
     LogIndex applied;
+    std::optional<LogIndex> marked;        ///< No mark was due up to here.
+    LogIndex left_memory;                  ///< The log was compacted up to here when the last turn ended.
     Revision excess_pin = mvcc::unpinned;  ///< At the end of the last turn.
     Revision excess_watch_pin = mvcc::unpinned;
     std::map<MemberId, SentSnapshot> snapshots;
@@ -66,6 +68,7 @@ class LimitDutyOracle {
   void check_part(MemberId to, const SnapshotPart& part);
   void check_append(MemberId to, const raft::AppendRequest& append);
   void check_memory(const ReplicaStatus& status, const Effects& effects);
+  void check_marks(const Effects& effects);
   void check_compaction(const ReplicaStatus& status);
   void fail(Limit limit, const std::string& what);
 

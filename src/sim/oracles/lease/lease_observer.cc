@@ -9,7 +9,9 @@ namespace metastore::sim {
 void LeaseObserver::on_booted() {
   leases_inherited_ += countdown_.clock().inherited();
   leases_inherited_in_part_ += countdown_.clock().inherited_in_part();
-  countdown_ = Countdown(lease_log_, subject_.replica().config());
+  Config config = subject_.replica().config();
+  config.limits = subject_.limits;
+  countdown_ = Countdown(lease_log_, config);
   led_term_ = Term();
 }
 

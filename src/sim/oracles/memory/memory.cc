@@ -109,7 +109,8 @@ void MemoryOracles::check_total() {
 bool MemoryOracles::lacks_credit(std::uint64_t connection) const {
   const Limits& limits = subject_.limits;
   return run_.full.contains(connection) ||
-         run_.answers_bytes >= std::min(limits.clients_bytes_max, Memory(limits).share(Use::answers));
+         run_.answers_bytes >=
+             std::min({limits.clients_bytes_max, limits.answers_bytes_max, Memory(limits).share(Use::answers)});
 }
 
 void MemoryOracles::check_reply(const Reply& reply, std::uint64_t free_bytes) {
