@@ -8,6 +8,7 @@ from tests.mutants.mutants import rotation
 from tests.mutants.switches import can_switch, switched
 from tests.mutants.variants import (ROOT, SCENARIOS, STORIES, DoesNotApply, all_variants, changed_sources, oracle_names,
                                     product_sources, read_variant)
+from tests.sim.inflated_limits import BOUNDS, TUNING, UNSIMULATED
 
 VARIANTS = all_variants()
 
@@ -40,6 +41,26 @@ class Variants(unittest.TestCase):
         self.assertCountEqual(re.findall(r"(?m)^\| \[(\d+)\].*/variants/(.*)\.toml\) \| `(.*?)`", page),
                               [(str(one.etcd), one.name, one.oracle or one.story or f"{one.program[0]}.cc")
                                for one in VARIANTS if one.etcd])
+
+    def test_each_guarantee_names_a_mutant_that_the_simulator_kills(self):
+        page = (ROOT / "docs/reference/guarantees.md").read_text(encoding="utf-8")
+        tables = re.findall(r"(?m)^\| guarantee \|.*\n.*\n((?:\|.*\n)+)", page)
+        simulated = {one.name for one in VARIANTS if one.profile or one.scenario or "crowd" in one.program}
+        self.assertTrue(tables)
+        for row in "".join(tables).splitlines():
+            with self.subTest(row):
+                self.assertTrue(simulated & set(re.findall(r"/variants/(.*?)\.toml", row)))
+
+    def test_each_scenario_that_only_passes_has_a_mutant_or_demands_its_event(self):
+        with_mutant = {one.scenario for one in VARIANTS}
+        for path in SCENARIOS.glob("*.txt"):
+            text = path.read_text(encoding="utf-8")
+            if path.name not in with_mutant and set(re.findall(r"(?m)^----\n(.*)", text)) <= {"ok", "pass"}:
+                self.assertNotIn("converge\n----", text, path.name)
+
+    def test_each_limit_is_a_bound_or_only_tunes(self):
+        page = (ROOT / "docs/reference/limits.md").read_text(encoding="utf-8")
+        self.assertCountEqual(re.findall(r"(?m)^\| `(\w+)` ", page), [*BOUNDS, *UNSIMULATED, *TUNING])
 
     def test_a_released_code_stands_for_its_name(self):
         variant = read_variant("X", 'fault = "f"\ntrigger = "t"\nchange = []\noracle = "O5"')
