@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "sim/plan/words.h"
 #include "sim/oracles/storage/waste.h"
+#include "sim/plan/words.h"
 
 namespace metastore::sim {
 namespace {

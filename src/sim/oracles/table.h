@@ -25,7 +25,7 @@ namespace metastore::sim {
   X(keeps_quorum, "membership/keeps-quorum", "membership", \
     "A member refuses a membership change if and only if too few voters have started or are connected.") \
   X(no_early_promotion, "membership/no-early-promotion", "promotions", \
-    "A learner is promoted only if it lacks at most a tenth of the committed entries.") \
+    "A learner is promoted only if it lacks at most a tenth of the committed entries, and few old ones.") \
   X(safe_replacement, "membership/safe-replacement", "rejoin", \
     "Only a member with lost or damaged data asks to be replaced, its id is not used again, and its files are " \
     "kept.") \
@@ -47,8 +47,8 @@ namespace metastore::sim {
     "A healthy quorum elects a leader in bounded time, and after the faults every client is served and every " \
     "member catches up.") \
   X(prompt_responses, "liveness/prompt-responses", "prompt answers", \
-    "Calls, log entries, watch events and progress notifications take no longer than the plan's disks and " \
-    "networks explain.") \
+    "Calls, log entries, watch events, progress notifications and bulk jobs take no longer than the plan's disks " \
+    "and networks explain.") \
   X(stays_connected, "liveness/stays-connected", "connections", \
     "Two running members connect in bounded time, and lose a connection only after a fault between them.") \
   X(no_self_made_fault, "liveness/no-self-made-fault", "excuses", \
@@ -61,7 +61,8 @@ namespace metastore::sim {
   X(keeps_working_streams, "liveness/keeps-working-streams", "working streams", \
     "A sick member ends no watch and no keep-alive stream that its fault leaves working.") \
   X(every_call_works, "liveness/every-call-works", "checkup", \
-    "At the end of a run, each kind of call gets the expected response in time, also while the leader stops.") \
+    "At the end of a run, each kind of call gets the expected response in time, also while the leader stops. Then " \
+    "no member keeps what its state does not need.") \
   X(one_reply, "calls/one-reply", "law 5", \
     "Each request gets exactly one reply, in time.") \
   X(within_limits, "calls/within-limits", "O10", \
