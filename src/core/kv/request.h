@@ -134,7 +134,7 @@ enum class AlarmAction : std::int32_t { get = 0, activate = 1, deactivate = 2 };
 struct AlarmRequest {
   AlarmAction action = AlarmAction::get;
   Alarm alarm;
-  bool is_for_memory = false;  ///< Only for the log. In a field that etcd skips.
+  bool is_for_memory = false;  ///< No part of the state. In a field that etcd skips.
   static constexpr std::uint32_t memory_field = 2000;
 };
 

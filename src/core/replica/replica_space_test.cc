@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "core/replica/cluster_driver_test.h"
 #include "core/replica/driver_test.h"
 
 namespace metastore {
@@ -247,6 +248,24 @@ TEST_CASE("a quota that heals clears every NOSPACE once less than 90% is in use,
   CHECK(session.compact() == "ok");
   session.alarm(AlarmRequest::ACTIVATE, etcdserverpb::CORRUPT);
   CHECK(session.alarms() == "CORRUPT 7");
+}
+
+TEST_CASE("a leader clears the quota alarm of a member that is down, also if it had room when that was raised") {
+  Config config = with_quota(1'000'000);
+  config.heals_quota = true;
+  testing::Cluster cluster(3, config);
+  cluster.begin();
+  const std::uint64_t leader = cluster.leader();
+  const std::uint64_t down = cluster.follower();
+  cluster.crash(down);
+  AlarmRequest raise;
+  raise.set_action(AlarmRequest::ACTIVATE);
+  raise.set_alarm(etcdserverpb::NOSPACE);
+  raise.set_memberid(down);
+  cluster.ask(leader, 1, kv::Method::alarm, encoded(raise));
+  cluster.run(Duration::seconds(2));
+  REQUIRE(cluster.answer<etcdserverpb::AlarmResponse>(leader, 1)->alarms_size() == 1);
+  CHECK(cluster.at(leader).replica.status().alarms.empty());
 }
 
 TEST_CASE("the quota is checked before the form of a request") {

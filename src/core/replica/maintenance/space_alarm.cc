@@ -67,7 +67,7 @@ void SpaceAlarm::on_alarms(const kv::Applied& applied, Effects& effects) {
         effects.log_lines.back().fields.push_back({"member-name", member != nullptr ? member->name : std::string()});
         effects.log_lines.back().fields.push_back({"cause", std::string("its memory is full (--memory-limit)")});
       }
-      if (quota_.has_healed()) below_quota_.insert(applied.raised->member);
+      if (applied.is_raised_for_memory && quota_.has_healed()) below_quota_.insert(applied.raised->member);
       // One member's alarm stops the writes of all members, so this member need not raise its own.
       answer_refused(effects);
     }

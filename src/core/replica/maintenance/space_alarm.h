@@ -68,7 +68,7 @@ class SpaceAlarm {
   bool is_wanted_ = false;
   std::optional<Waiting::Key> proposed_;   ///< The proposal of this member's alarm, if it is under way.
   std::optional<Waiting::Key> clearing_;   ///< The last proposal to clear an alarm.
-  absl::btree_set<MemberId> below_quota_;  ///< The quota does not explain their alarms.
+  absl::btree_set<MemberId> below_quota_;  ///< Only their memory explains their alarms.
   bool is_memory_full_ = false;            ///< As last logged.
   bool is_crowded_ = false;                ///< As last logged.
   // No decision depends on is_crowded_.
