@@ -254,6 +254,8 @@ StorageStatus Shelf::remove(std::size_t begin, std::size_t end) {
     const std::string name = names_[removed].text();
     if (files_->exists(name)) status = files_->remove(name);
     if (!status && files_->exists(name)) break;
+    // A power cut may bring removed files back. Without their base, the next pruning takes them at once.
+    if (status && is_base(names_[removed])) status = files_->sync_directory("");
     bytes_ -= names_[removed].bytes;
   }
   names_.erase(names_.begin() + static_cast<std::ptrdiff_t>(begin),

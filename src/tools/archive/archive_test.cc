@@ -10,6 +10,7 @@
 #include "core/kv/message.h"
 #include "core/replica/stored/image_reader.h"
 #include "core/replica/stored/state_rows.h"
+#include "sim/world/files_sim.h"
 #include "sim/world/loop_sim.h"
 #include "storage/files_memory.h"
 #include "tools/archive/archive_flags.h"
@@ -61,7 +62,7 @@ struct ArchiveFolder final : port::Directory {
 };
 
 struct ArchivingMember {
-  ArchivingMember(ArchiveFolder& folder, const ArchivedLog& log_,
+  ArchivingMember(port::Directory& folder, const ArchivedLog& log_,
                   const Shelf::Owner& owner = {"m1", DataId(7), LogIndex(999), Term(1)}, const Options& options = {})
       : log(log_), shelf(folder, owner, options) {}
 
@@ -263,6 +264,32 @@ TEST_CASE("archive: pruning keeps the retention, and what the newest point needs
   CHECK(restored_at(history, after_entry(oldest - 1), log) == "refused");
   CHECK(restored_at(history, after_entry(oldest), log) == std::to_string(oldest));
   CHECK(restored_at(history, {}, log) == "60");
+}
+
+TEST_CASE("archive: a power cut after a pruning brings back no base without its entries") {
+  struct Disk final : port::Directory {
+    explicit Disk(std::uint64_t seed) : files(Prng(seed, "disk")) {}
+    port::StorageResult<port::Files*> open() override { return &files; }
+    bool lock(const std::string&) override { return true; }
+    sim::FilesSim files;
+  };
+  const ArchivedLog log(60);
+  const Shelf::Owner owner{"m1", DataId(7), LogIndex(999), Term(1)};
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+    Disk disk(seed);
+    ArchivingMember member(disk, log, owner);
+    for (std::size_t index = 0; index < 60; index += 10) {
+      member.base(index);
+      member.entries(index, index + 10);
+    }
+    REQUIRE(Shelf(disk, owner, {.retention = Duration::seconds(25)}).tidy(second_at(60), true));
+    disk.files.power_off();
+    disk.files.power_on();
+    // A step of the clock can make the files seem younger, and so does this longer retention.
+    REQUIRE(Shelf(disk, owner, {}).tidy(second_at(60), true));
+    const std::vector<Source> sources{{&disk.files, "dir"}};
+    CHECK(read_catalog(sources, nullptr).value().histories.at(0).spans().size() == 1);
+  }
 }
 
 TEST_CASE("archive: it yields to a filling disk, and keeps its newest point") {
