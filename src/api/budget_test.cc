@@ -247,6 +247,21 @@ TEST_CASE("an event for many watchers counts once") {
   CHECK(member.held(Pool::answers) == 0);
 }
 
+TEST_CASE("an event for many streams of one connection counts once there, and does not fill it") {
+  SmallMember member;
+  TestClient& proxy = member.client();
+  for (int i = 0; i < 50; ++i) proxy.http2.open(watch, std::nullopt);
+  proxy.exchange();
+  member.inbox.stream_events.clear();
+  std::vector<Chunk> chunks;
+  const Bytes event = filler(100'000);
+  for (std::uint64_t id = 1; id <= 50; ++id) chunks.push_back({RequestId(id), event.size(), {event}});
+  member.gateway.stream(std::move(chunks), {});
+  member.settle();
+  CHECK(member.gateway.clients().at(1)->account().bytes(Pool::answers) < 130'000);
+  CHECK(std::ranges::count(member.inbox.stream_events, Event(ConnectionFull{1, true})) == 0);
+}
+
 TEST_CASE("a connection that only pings is closed when memory is short, and the log names the holders") {
   SmallMember member;
   TestClient& watcher = member.client();

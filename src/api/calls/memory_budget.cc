@@ -16,6 +16,13 @@ constexpr std::uint64_t shared_bytes_min = 128;
 
 }  // namespace
 
+bool SharedParts::remove(BytesView part) {
+  const auto holders = holders_.find({part.data(), part.size()});
+  if (--holders->second > 0) return false;
+  holders_.erase(holders);
+  return true;
+}
+
 void MemoryBudget::follow(const port::Capacity& capacity) {
   const Memory& memory = capacity.memory;
   for (const Pool pool : all_pools) {
@@ -193,6 +200,7 @@ void Account::check(Recount& recount, PerPool<std::uint64_t> bytes) const {
   bytes[Pool::connections] += streams_ * open_call_bytes;
   bytes[Pool::requests] += reserved;
   bytes[Pool::answers] += std::exchange(recount.queued_bytes, 0);
+  recount.shared_in_connection.clear();
   for (const Pool pool : all_pools) {
     recount.compare(use_names[static_cast<std::size_t>(use_of(pool))], bytes_[pool], bytes[pool]);
     recount.bytes[pool] += bytes[pool];
@@ -212,29 +220,26 @@ void Reservation::check(Recount& recount) const {
 
 void QueuedBytes::check(Recount& recount) const {
   if (account_ == nullptr) return;
-  recount.queued_bytes += queued_part_bytes + size();
+  recount.queued_bytes += queued_part_bytes;
+  if (is_shared_ && !recount.shared_in_connection.emplace(bytes_.data(), size()).second) return;
+  recount.queued_bytes += size();
   if (is_shared_ && !recount.shared.emplace(bytes_.data(), size()).second) recount.repeated_bytes += size();
 }
 
 QueuedBytes::QueuedBytes(Bytes bytes, Account* account)
     : bytes_(std::move(bytes)), account_(account), is_shared_(size() >= shared_bytes_min && bytes_.is_shared()) {
   if (account_ == nullptr) return;
-  account_->add(Pool::answers, queued_part_bytes + size());
+  const bool is_first = !is_shared_ || account_->shared_.add(view());
+  account_->add(Pool::answers, queued_part_bytes + (is_first ? size() : 0));
   MemoryBudget& budget = account_->budget_;
-  if (is_shared_ && ++budget.shared_[{bytes_.data(), size()}] > 1) replace_part(budget.held(Pool::answers), size(), 0);
+  if (is_shared_ && is_first && !budget.shared_.add(view())) replace_part(budget.held(Pool::answers), size(), 0);
 }
 
 void QueuedBytes::release() {
+  const bool is_last = !is_shared_ || account_->shared_.remove(view());
   MemoryBudget& budget = account_->budget_;
-  if (is_shared_) {
-    const auto holders = budget.shared_.find({bytes_.data(), size()});
-    if (--holders->second > 0) {
-      budget.held(Pool::answers) += size();
-    } else {
-      budget.shared_.erase(holders);
-    }
-  }
-  account_->remove(Pool::answers, queued_part_bytes + size());
+  if (is_shared_ && is_last && !budget.shared_.remove(view())) budget.held(Pool::answers) += size();
+  account_->remove(Pool::answers, queued_part_bytes + (is_last ? size() : 0));
 }
 
 }  // namespace metastore::api

@@ -53,6 +53,18 @@ class PerPool {
   std::array<T, all_pools.size()> values_{};
 };
 
+/// How often each shared part is queued, by its address and size. It is only searched, so its order decides nothing.
+class SharedParts {
+ public:
+  /// Returns whether it is the first holder.
+  bool add(BytesView part) { return ++holders_[{part.data(), part.size()}] == 1; }
+  /// Returns whether it was the last one.
+  bool remove(BytesView part);
+
+ private:
+  absl::btree_map<std::pair<const char*, std::size_t>, std::uint64_t> holders_;
+};
+
 class CopyGrant;
 struct Recount;
 
@@ -160,11 +172,10 @@ class MemoryBudget {
   Copies copies_;
   /// The connections that hold more responses than is left: their bytes and numbers.
   absl::btree_set<std::pair<std::uint64_t, std::uint64_t>> full_;
-  /// How often each shared part is queued, by its address and size. It is only searched, so its order decides nothing.
-  absl::btree_map<std::pair<const char*, std::size_t>, std::uint64_t> shared_;
+  SharedParts shared_;  ///< Among connections.
 };
 
-/// What one connection holds of the budget. Shared bytes count in full here, and once in the budget.
+/// What one connection holds of the budget. Shared bytes count once here, and once in the budget.
 class Account {
  public:
   /// `budget` and the text of `client` outlive this.
@@ -241,6 +252,7 @@ class Account {
   const std::uint64_t connection_;
   const std::string_view client_;
   PerPool<std::uint64_t> bytes_;
+  SharedParts shared_;  ///< Among its streams.
   std::uint64_t reserved_bytes_ = 0;
   std::uint64_t copies_waiting_ = 0;
   PerPool<Instant> waits_since_;

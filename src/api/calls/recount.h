@@ -28,9 +28,9 @@ struct Recount {
   std::uint64_t submitted_bytes = 0;
   std::map<std::uint64_t, std::uint64_t> reserved_bytes;  ///< By connection.
   std::uint64_t queued_bytes = 0;                         ///< Of the current connection.
-  std::uint64_t repeated_bytes = 0;                       ///< Shared parts, without their first holders.
-  /// By address and size. It is only searched, so its order decides nothing.
-  absl::btree_set<std::pair<const char*, std::size_t>> shared;
+  std::uint64_t repeated_bytes = 0;                       ///< Shared parts, without their first connections.
+  /// By address and size. They are only searched, so their order decides nothing.
+  absl::btree_set<std::pair<const char*, std::size_t>> shared, shared_in_connection;
 };
 
 }  // namespace metastore::api
