@@ -550,6 +550,26 @@ TEST_CASE("the queue of a socket counts, bounds its writes, and is dropped with 
   CHECK(member.gateway.budget().socket_bytes == 0);
 }
 
+TEST_CASE("a connection that closes stays and counts until its socket has sent everything") {
+  SmallMember member;
+  FakeSocket& socket = member.connect();
+  member.exchange(socket, "POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: 2\r\n\r\n{}");
+  socket.unsent_bytes = 12'000;
+  const Bytes record = kv::build_message([](auto& out) { out.text(5, std::string(9'000, 'v')); });
+  member.answer(RequestId(1), kv::build_message([&](auto& out) { out.part(2, record.view()); }));
+  member.settle();
+  REQUIRE(socket.shut_down);
+  SUBCASE("the client keeps its side open") {}
+  SUBCASE("it closes its side") { member.close(socket); }
+  member.loop.advance(Duration::seconds(30));
+  REQUIRE(!socket.destroyed);
+  CHECK(member.held(Pool::answers) >= 12'000);
+  socket.unsent_bytes = 0;
+  member.loop.advance(Duration::seconds(6));
+  CHECK(socket.destroyed);
+  CHECK(!socket.discards);
+}
+
 TEST_CASE("while the pool is short, the writes to a client that takes them grow, and others stay small") {
   TestMember member({.limits = {.answers_bytes_max = 100'000'000}});
   member.checks_counts = false;

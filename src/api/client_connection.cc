@@ -301,6 +301,14 @@ void ClientConnection::begin_closing() {
   connection_->shut_down();
 }
 
+void ClientConnection::on_closed() {
+  if (is_gone_) return;
+  has_client_left_ = true;
+  // A client that has only closed its side may still read.
+  if (written_bytes_ > 0 || !queues_.are_empty()) return measure_queues();
+  drop();
+}
+
 void ClientConnection::update_account(Instant now) {
   // A request that waits for room would otherwise hold its first window twice, and take the place of another one.
   if (account_.waits_for(Pool::requests) || (unread_.empty() && !account_.budget().allows_spare_buffers()))
@@ -347,6 +355,8 @@ void ClientConnection::measure_queues() {
   if (is_gone_) return;
   const Instant now = loop_.now();
   update_taking(queues_.measure(is_reading_paused_, now), now);
+  if (has_client_left_ && queues_.unsent_bytes() == 0) return drop();
+  if (has_client_left_ && !is_closing_) begin_closing();
   queues_.are_empty() && written_bytes_ == 0 ? loop_.cancel(measure_) : loop_.run_at(measure_, now + queues_.pause());
   end_write_if_room();
 }
@@ -422,6 +432,8 @@ void ClientConnection::set_timer() {
 
 void ClientConnection::run() {
   const Instant now = loop_.now();
+  // The system would keep those bytes, and nothing would count them.
+  if (is_closing_ && queues_.unsent_bytes() > 0) return loop_.run_at(*this, now + options_.closing_timeout);
   if (is_closing_ || admission_ == Admission::refused || holds_alternative<Opening>(protocol_)) return drop();
   if (now >= dismissed_at()) {
     // grpc-java tries its next address only if a connection ends before our settings (its InternalSubchannel). Without
@@ -452,7 +464,9 @@ void ClientConnection::evict(Limit limit, std::string_view cause) {
 void ClientConnection::drop() {
   if (is_gone_) return;
   is_gone_ = true;
-  if (queues_.unsent_bytes() > 0 && !is_closing_) connection_->discard_on_close();
+  // The socket is not measured at once after a large write.
+  if (queues_.unsent_bytes() > 0 || (written_bytes_ >= light_bytes && !has_client_left_))
+    connection_->discard_on_close();
   update_fullness();
   unread_.clear();
   loop_.cancel(*this);

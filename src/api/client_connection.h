@@ -161,7 +161,7 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
 
   void on_bytes(BytesView bytes) override;
   void on_drained() override;
-  void on_closed() override { drop(); }
+  void on_closed() override;
   /// The earliest timeout: of closing, of a slow client or of a silent one.
   void run() override;
 
@@ -213,7 +213,8 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   bool waits_for_window_ = false;
   bool is_writing_ = false;  ///< Until the socket has taken the write, and its queue is short enough for the next.
   bool is_reading_paused_ = false;
-  bool is_closing_ = false;  ///< Our side is shut down, the client's is not.
+  bool is_closing_ = false;       ///< Our side is shut down. The connection stays while its socket has bytes to send.
+  bool has_client_left_ = false;  ///< Its side is shut down too.
   bool is_gone_ = false;
 };
 

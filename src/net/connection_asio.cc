@@ -1,6 +1,7 @@
 #include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -107,8 +108,10 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
 
   const std::string& remote_address() const { return remote_address_; }
 
-  /// 0 if the socket is closed. Source: tcp(7), unix(7).
+  /// 0 if the socket is closed or broken. Source: tcp(7), unix(7).
   std::uint64_t queue_bytes(unsigned long queue) const {
+    // After the end of its input, nothing else notices a reset. The system drops the queue, but keeps its size.
+    if (pollfd ended{socket_, 0, 0}; has_ended_ && ::poll(&ended, 1, 0) > 0 && (ended.revents & POLLERR) != 0) return 0;
     int bytes = 0;
     return is_open() && ::ioctl(socket_, queue, &bytes) == 0 ? static_cast<std::uint64_t>(bytes) : 0;
   }
@@ -127,9 +130,7 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
   }
 
   void silence_and_close() {
-    user_ = nullptr;
-    loop_.cancel(*this);
-    ASSERT(loop_.poller().await(socket_, *this, 0));
+    silence();
     const int socket = std::exchange(socket_, -1);
     // During a job the descriptor stays open, or the job could write to the next connection with its number.
     if (socket >= 0 && job_.stream == nullptr) close(socket);
@@ -138,7 +139,7 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
   void write(Rope bytes) {
     if (lend(nullptr, bytes)) return;
     writing_ = true;
-    if (!is_open()) return;
+    if (!is_open() || has_ended_) return;
     unsent_ = send_or_keep(socket_, bytes);
     unsent_.empty() ? loop_.run_soon(*this) : await();
   }
@@ -146,7 +147,7 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
   bool lend(port::Borrower* borrower, Rope& bytes) {
     ASSERT(!writing_ && !ending_);
     IoThreads* const threads = loop_.io_threads();
-    if (threads == nullptr || !is_open() || !threads->wants(bytes.size())) return false;
+    if (threads == nullptr || !is_open() || has_ended_ || !threads->wants(bytes.size())) return false;
     writing_ = true;
     job_.stream = shared_from_this();
     job_.socket = socket_;
@@ -219,6 +220,12 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
     if (is_open()) await();
   }
 
+  void silence() {
+    user_ = nullptr;
+    loop_.cancel(*this);
+    ASSERT(loop_.poller().await(socket_, *this, 0));
+  }
+
   void close(int socket) {
     ::close(socket);
     loop_.sockets().on_closed();
@@ -240,7 +247,7 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
     const auto alive = shared_from_this();
     if (job_.borrower != nullptr) return hold_input();
     if ((events & EPOLLIN) != 0) read();
-    if ((events & EPOLLOUT) != 0 && is_open()) write_rest();
+    if ((events & EPOLLOUT) != 0 && is_open() && !has_ended_) write_rest();
   }
 
   void read() {
@@ -250,7 +257,7 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
     do {
       const ssize_t size = ::recv(socket_, buffer.data(), room, 0);
       if (size < 0 && errno == EAGAIN) return;
-      if (size <= 0) return on_ended();
+      if (size <= 0) return size == 0 && job_.stream == nullptr ? on_input_ended() : on_ended();
       room -= static_cast<std::size_t>(size);
       user_->on_bytes(BytesView(buffer.data(), size));
     } while (room > 0 && is_reading() && job_.borrower == nullptr && user_->expects_more());
@@ -279,6 +286,16 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
     if (is_open()) ::shutdown(socket_, SHUT_WR);
   }
 
+  /// While the system has bytes to send, the socket stays open, so that its owner can count or discard them.
+  void on_input_ended() {
+    if (queue_bytes(SIOCOUTQ) == 0) return on_ended();
+    port::ConnectionUser* const user = user_;
+    has_ended_ = true;
+    unsent_ = {};
+    silence();
+    if (user != nullptr) user->on_closed();
+  }
+
   void on_ended() {
     port::ConnectionUser* const user = user_;
     silence_and_close();
@@ -297,6 +314,7 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
   bool paused_ = false;
   bool ending_ = false;
   bool has_failed_ = false;
+  bool has_ended_ = false;  ///< The other side is closed, and nothing more is read or written.
 };
 
 ConnectionAsio::ConnectionAsio(LoopAsio& loop, AnyStream::socket socket, bool is_dialed)

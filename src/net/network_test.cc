@@ -90,6 +90,19 @@ TEST_CASE_FIXTURE(Fixture, "a connection that was read ahead reports its queues,
   CHECK((error == boost::asio::error::connection_reset));
 }
 
+TEST_CASE_FIXTURE(Fixture, "after the peer has closed its side, the queue is reported until the peer resets") {
+  listen();
+  connect();
+  run_until([&] { return server.connections == 1; });
+  server.connection->write(std::string(16 << 20, 'x'));
+  client.shutdown(tcp::socket::shutdown_send);
+  run_until([&] { return server.closed == 1; });
+  CHECK(server.connection->unsent_bytes() > 0);
+  client.close();
+  while (server.connection->unsent_bytes() > 0) loop.context().poll();
+  CHECK(server.closed == 1);
+}
+
 TEST_CASE_FIXTURE(Fixture, "bytes go both ways, and on_drained follows a write") {
   listen();
   connect();

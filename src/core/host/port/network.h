@@ -63,7 +63,8 @@ class Connection {
   /// Closes our side after all written bytes have left (TCP FIN). on_closed follows when the peer has closed its side
   /// too.
   virtual void shut_down() = 0;
-  /// Written bytes that the system still holds, and received ones that were not read. Each is a system call.
+  /// Written bytes that the system still holds, also after on_closed, and received ones that were not read. Each is a
+  /// system call.
   virtual std::uint64_t unsent_bytes() const { return 0; }
   virtual std::uint64_t unread_bytes() const { return 0; }
   /// The part of the write under way that the system has not taken yet.
