@@ -231,9 +231,6 @@ void ClientConnection::add_holders(Pool pool, Instant since, Instant now, std::v
     own.pause = progress.pause(now);
     own.bytes_a_second = progress.bytes_a_second(now);
   }
-  // The calls that wait for a copy may themselves hold the memory that is needed for it.
-  if (own.kind == keeps_up && account_.waits_for_copy() && account_.budget().are_copies_blocked(since - (now - since)))
-    own.kind = unserved;
   if (own.kind != keeps_up || own.bytes > light_bytes) holders.push_back(own);
 
   const auto* http2 = get_if<Http2Calls>(&protocol_);

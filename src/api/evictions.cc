@@ -128,7 +128,6 @@ std::optional<Eviction> Evictions::next(Instant now) {
 Eviction eviction_of(const Holder& holder, Pool pool, Limit limit) {
   const std::string held = " with " + std::to_string(holder.bytes) + " bytes that others need";
   if (holder.kind == Holder::Kind::keeps_up) return {holder, pool, limit, "it holds the most, and memory runs out"};
-  if (holder.kind == Holder::Kind::unserved) return {holder, pool, limit, "there is no room for its event"};
   if (holder.is_stalled())
     return {holder, pool, limit, "stalled for " + std::to_string(holder.pause.milliseconds()) + " ms" + held};
   return {holder, pool, limit,

@@ -52,7 +52,7 @@ class Evictions {
  private:
   /// Whether the pool is short, or a connection has its share of it.
   bool is_contested(Pool pool) const {
-    return budget_.level(pool).is_short() || budget_.has_waiting(pool) || budget_.has_waiting_copies();
+    return budget_.level(pool).is_short() || budget_.has_waiting(pool);
   }
   bool is_contested() const { return is_contested(Pool::requests) || is_contested(Pool::answers); }
   /// `since`: a client is stalled or slow if it has been so since then.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "api/calls/copy_grant.h"
 #include "api/calls/recount.h"
 #include "core/base/assert.h"
 #include "core/base/urls.h"
@@ -218,7 +217,6 @@ void Gateway::hand_out_room() {
       if (connection->waits_for_room()) connection->account().wait_for_reservation();
     }
   }
-  CopyGrant::hand_out(budget_);
 }
 
 std::string Gateway::miscount() const {

@@ -71,16 +71,8 @@ std::uint64_t MemoryBudget::write_bytes_max(std::uint64_t pace_bytes) const {
 
 bool MemoryBudget::is_needed(Pool pool) const {
   if (level(pool).room() == 0) return true;
-  if (pool == Pool::answers) return (has_deferred_ || has_waiting_copies()) && level(pool).is_short();
-  return (!unreserved_.empty() || has_waiting_copies()) && allowance(pool) == 0;
-}
-
-bool MemoryBudget::may_copy() const {
-  // One copy is always possible, because the calls that wait for theirs may have filled the pool.
-  if (copies_.under_way == 0) return true;
-  // The replica learns of free room a turn later, so its waiters would never get any.
-  return !has_deferred_ && copies_.promised_bytes < level(Pool::answers).room_below_mark() &&
-         allowance(Pool::requests) > 0;
+  if (pool == Pool::answers) return has_deferred_ && level(pool).is_short();
+  return !unreserved_.empty() && allowance(pool) == 0;
 }
 
 std::optional<std::uint64_t> MemoryBudget::take_unreserved() {

@@ -65,7 +65,6 @@ class SharedParts {
   absl::btree_map<std::pair<const char*, std::size_t>, std::uint64_t> holders_;
 };
 
-class CopyGrant;
 struct Recount;
 
 class MemoryBudget {
@@ -102,10 +101,6 @@ class MemoryBudget {
 
   /// What one connection may hold of the responses, or of reservations.
   std::uint64_t allowance(Pool pool) const;
-  /// Whether a call waits for a CopyGrant.
-  bool has_waiting_copies() const { return !copies_.queue.empty(); }
-  /// Whether no such call has been served since then.
-  bool are_copies_blocked(Instant since) const { return has_waiting_copies() && copies_.blocked_since <= since; }
   /// Whether a connection is full, or has a large request that waits for room.
   bool has_waiting(Pool pool) const { return pool == Pool::answers ? !full_.empty() : !unreserved_.empty(); }
   /// The next connection whose large request may find room. It must wait again if it finds none.
@@ -135,7 +130,6 @@ class MemoryBudget {
 
  private:
   friend class Account;
-  friend class CopyGrant;
   friend class QueuedBytes;
   friend class Reservation;
 
@@ -146,16 +140,6 @@ class MemoryBudget {
     std::uint64_t overflow_bytes = 0;
   };
 
-  struct Copies {
-    WaitQueue queue;
-    absl::btree_map<std::uint64_t, CopyGrant*> waiting;  ///< By their numbers in the queue.
-    std::uint64_t last_number = 0;
-    std::uint64_t under_way = 0;
-    std::uint64_t promised_bytes = 0;  ///< Of the copies that are granted, and not converted yet.
-    Instant blocked_since;             ///< No waiting copy was granted since then.
-  };
-
-  bool may_copy() const;
   std::uint64_t& held(Pool pool) { return pools_[pool].level.held; }
 
   const Limits& limits_;
@@ -169,7 +153,6 @@ class MemoryBudget {
   std::uint64_t reserved_bytes_ = 0;
   std::uint64_t streams_ = 0;
   WaitQueue unreserved_;
-  Copies copies_;
   /// The connections that hold more responses than is left: their bytes and numbers.
   absl::btree_set<std::pair<std::uint64_t, std::uint64_t>> full_;
   SharedParts shared_;  ///< Among connections.
@@ -226,8 +209,6 @@ class Account {
   /// Whether it has waited so since then, and got no room in between.
   bool has_waited_for(Pool pool, Instant since) const { return waits_for(pool) && waits_since_[pool] <= since; }
 
-  bool waits_for_copy() const { return copies_waiting_ > 0; }
-
   /// Streaming calls may stay for long, so they are counted apart. Returns the limit that refuses this one, or null.
   [[nodiscard]] Limit open_stream();
   void close_stream();
@@ -240,7 +221,6 @@ class Account {
   bool is_local = false;       ///< Its client runs on this machine, and is never sent away.
 
  private:
-  friend class CopyGrant;
   friend class QueuedBytes;
   friend class Reservation;
 
@@ -254,7 +234,6 @@ class Account {
   PerPool<std::uint64_t> bytes_;
   SharedParts shared_;  ///< Among its streams.
   std::uint64_t reserved_bytes_ = 0;
-  std::uint64_t copies_waiting_ = 0;
   PerPool<Instant> waits_since_;
   bool has_reserved_ = true;         ///< Since it began to wait for a reservation.
   std::uint64_t full_at_bytes_ = 0;  ///< Its entry among the full connections. 0: it has none.

@@ -51,7 +51,6 @@ struct Holder {
     stalled_connection,
     slow_stream,
     slow_connection,
-    unserved,
     keeps_up
   };
 

@@ -28,16 +28,6 @@ std::vector<BytesView> parts_of(BytesView message, std::uint32_t number) {
   return parts;
 }
 
-KeyValueView view_key_value(BytesView message) {
-  using F = proto::KeyValue;
-  KeyValueView view{.encoded = message};
-  const bool is_valid =
-      kv::read_fields(message, kv::field(F::key, view.key), kv::field(F::create_revision, view.create_revision),
-                      kv::field(F::mod_revision, view.mod_revision), kv::field(F::value, view.value));
-  ASSERT(is_valid);
-  return view;
-}
-
 /// Its field in RequestOp.
 std::uint32_t operation_field(kv::Method method) {
   if (method == kv::Method::range) return proto::RequestOp::request_range;
@@ -158,6 +148,16 @@ StoreRequest authenticate_request(BytesView user, BytesView password) {
 HeaderView header_of(BytesView response) {
   const auto header = field_of<BytesView>(response, proto::RangeResponse::header);
   return {header, field_of<std::int64_t>(header, proto::ResponseHeader::revision)};
+}
+
+KeyValueView view_key_value(BytesView message) {
+  using F = proto::KeyValue;
+  KeyValueView view{.encoded = message};
+  const bool is_valid =
+      kv::read_fields(message, kv::field(F::key, view.key), kv::field(F::create_revision, view.create_revision),
+                      kv::field(F::mod_revision, view.mod_revision), kv::field(F::value, view.value));
+  ASSERT(is_valid);
+  return view;
 }
 
 std::vector<KeyValueView> kvs_of(BytesView response) {

@@ -92,6 +92,7 @@ struct WatchView {
 };
 
 HeaderView header_of(BytesView response);
+KeyValueView view_key_value(BytesView message);
 /// Those of a range, or the previous one of a put.
 std::vector<KeyValueView> kvs_of(BytesView response);
 std::int64_t deleted_of(BytesView delete_response);

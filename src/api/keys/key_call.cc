@@ -51,8 +51,15 @@ constexpr std::pair<ErrorCode, int> exact_statuses[] = {
 KeyCall::KeyCall(KeyRequest request, BytesView value)
     : request_(std::move(request)), store_request_(store_request_for(request_, value)) {}
 
-Result<bool, GrpcStatus> KeyCall::write(BytesView fields, bool ends_message, HttpResponse& response, std::size_t) {
-  if (request_.kind == KeyKind::watch) return write_events(fields, ends_message, response);
+Result<bool, GrpcStatus> KeyCall::write(BytesView fields, bool ends_message, HttpResponse& response,
+                                        std::size_t bytes_max) {
+  if (request_.kind == KeyKind::watch) {
+    const Result<bool> is_finished = events_.write(fields, ends_message, response.body, bytes_max);
+    if (!is_finished) return status_of(is_finished.error());
+    response.content_type = "text/event-stream";
+    response.headers = "Cache-Control: no-cache\r\n";
+    return is_finished.value();
+  }
   if (request_.kind == KeyKind::list) {
     write_lines(fields, response);
   } else {
@@ -97,39 +104,6 @@ void KeyCall::write_lines(BytesView fields, HttpResponse& response) const {
   }
 }
 
-Result<bool, GrpcStatus> KeyCall::write_events(BytesView message, bool ends_message, HttpResponse& response) {
-  const WatchView watch = view_watch(message);
-  if (watch.error) return status_of(*watch.error);
-  response.content_type = "text/event-stream";
-  response.headers = "Cache-Control: no-cache\r\n";
-  std::string& out = response.body;
-  const auto end_with_id = [&out](std::int64_t revision, std::int64_t events) {
-    out.append("id: ").append(std::to_string(revision));
-    if (events > 0) out.append(".").append(std::to_string(events));
-    out += "\n\n";
-  };
-  // An id without an event tells the client where to resume, even if it never receives an event.
-  const EventPosition& start = request_.start;
-  if (watch.is_created && start.revision != 0) {
-    end_with_id(start.events_seen > 0 ? start.revision : start.revision - 1, start.events_seen);
-  } else if (watch.events.empty()) {
-    end_with_id(header_of(message).revision, 0);
-  }
-  // A message has all events of its revisions.
-  for (std::size_t i = 0; i < watch.events.size(); ++i) {
-    const EventView& event = watch.events[i];
-    const std::int64_t revision = event.kv.mod_revision;
-    seen_ = {revision, revision == seen_.revision ? seen_.events_seen + 1 : 1};
-    if (revision == start.revision && seen_.events_seen <= start.events_seen) continue;
-    const bool is_last = i + 1 == watch.events.size() ? ends_message : watch.events[i + 1].kv.mod_revision != revision;
-    out += event.is_delete ? "event: delete\ndata: " : "event: put\ndata: ";
-    append_json(out, mvccpb_KeyValue, event.kv.encoded);
-    out += '\n';
-    end_with_id(revision, is_last ? 0 : seen_.events_seen);
-  }
-  return true;
-}
-
 HttpResponse KeyCall::error_response(const GrpcStatus& status) {
   HttpResponse response = json_error(status);
   response.body += '\n';
@@ -144,7 +118,7 @@ HttpResponse KeyCall::error_response(const GrpcStatus& status) {
 
 std::string KeyCall::error_part(const GrpcStatus& status) const {
   const std::string line = error_response(status).body;
-  return request_.kind == KeyKind::watch ? "event: error\ndata: " + line + "\n" : line;
+  return request_.kind == KeyKind::watch ? events_.unfinished_text() + "event: error\ndata: " + line + "\n" : line;
 }
 
 }  // namespace metastore::api

@@ -1,5 +1,5 @@
 // One call of the HTTP key API. It becomes one ordinary request to the store, whose response becomes a value, JSON
-// lines or server-sent events. Source: RFC 9110, 13 (preconditions); the HTML standard, 9.2 (events).
+// lines or server-sent events. Source: RFC 9110, 13 (preconditions).
 #ifndef METASTORE_API_KEYS_KEY_CALL_H_
 #define METASTORE_API_KEYS_KEY_CALL_H_
 
@@ -10,6 +10,7 @@
 #include "api/calls/store_messages.h"
 #include "api/grpc/grpc.h"
 #include "api/http/http_message.h"
+#include "api/keys/event_writer.h"
 #include "api/keys/key_request.h"
 #include "core/base/bytes.h"
 #include "core/base/result.h"
@@ -36,11 +37,10 @@ class KeyCall {
   HttpResponse value_response(BytesView message) const;
   HttpResponse change_response(BytesView message) const;
   void write_lines(BytesView fields, HttpResponse& response) const;
-  Result<bool, GrpcStatus> write_events(BytesView message, bool ends_message, HttpResponse& response);
 
   KeyRequest request_;
   StoreRequest store_request_;
-  EventPosition seen_ = {};  ///< The last event of a watch, counted within its revision.
+  EventWriter events_{request_.start};
 };
 
 }  // namespace metastore::api

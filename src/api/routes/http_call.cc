@@ -10,21 +10,8 @@
 #include "api/http/query.h"
 #include "api/http/web_socket.h"
 #include "api/routes/http_access.h"
-#include "core/base/overloaded.h"
-#include "core/kv/wire.h"
 
 namespace metastore::api {
-
-/// For the key API, a larger message is converted in pieces.
-constexpr std::size_t whole_message_bytes_max = 4 << 20;
-
-/// An event with a long record comes in several parts.
-bool are_whole_fields(BytesView bytes) {
-  kv::WireReader reader(bytes);
-  while (reader.next()) {
-  }
-  return reader.ok();
-}
 
 HttpCall::HttpCall(const SessionOptions& options, CallTable& calls, Account& account, ResponseParts& out,
                    port::Task& on_ready, Format format)
@@ -163,12 +150,10 @@ void HttpCall::fail(GrpcStatus status) {
 
 void HttpCall::drop_parts() {
   parts_.clear();
-  copy_.release();
   unsent_bytes_ = 0;
 }
 
 void HttpCall::write(std::uint64_t bytes_max) {
-  copy_.on_sent();
   std::uint64_t drained_bytes = 0;
   // A short line is finished at once.
   const auto has_room = [&] { return drained_bytes < bytes_max || (is_within_line_ && line_bytes_ == 0); };
@@ -181,9 +166,8 @@ void HttpCall::write(std::uint64_t bytes_max) {
   if (id_ && drained_bytes > 0) calls_.on_drained({*id_, drained_bytes});
   if (parts_.empty() && status_) return end_response();
   // Without a write, nothing else would bring the next turn.
-  if (response_.body.empty() && !parts_.empty() && !copy_.is_waiting()) on_ready_.run();
+  if (response_.body.empty() && !parts_.empty()) on_ready_.run();
   send_body();
-  if (out_.chunks.empty()) copy_.on_sent();
 }
 
 std::uint64_t HttpCall::long_line_bytes(const JsonCall& json) const {
@@ -207,26 +191,13 @@ Result<bool, GrpcStatus> HttpCall::convert_to_line(JsonCall& json, std::uint64_t
   return is_finished;
 }
 
-Result<bool, GrpcStatus> HttpCall::convert_to_events(KeyCall& keys) {
-  const Part& part = parts_.front();
-  const std::uint64_t bytes = part.bytes.size() + std::min<std::uint64_t>(part.left_bytes, whole_message_bytes_max);
-  if (message_.empty() && bytes > light_bytes && !copy_.ask(bytes)) return false;
-  message_.append(part.bytes.view());
-  if (!part.ends_message() && (message_.size() < whole_message_bytes_max || !are_whole_fields(message_))) return true;
-  auto is_finished = keys.write(message_, part.ends_message(), response_, UINT64_MAX);
-  std::string().swap(message_);
-  copy_.on_converted();
-  return is_finished;
-}
-
 bool HttpCall::convert_part(std::uint64_t bytes_max) {
   const Part& part = parts_.front();
-  const Overloaded to_stream{[&](JsonCall& json) { return convert_to_line(json, bytes_max); },
-                             [&](KeyCall& keys) { return convert_to_events(keys); }};
+  JsonCall* const json = rpc_.streams_responses ? get_if<JsonCall>(&format_) : nullptr;
   const auto to_body = [&](auto& format) {
     return format.write(part.bytes.view(), part.ends_message(), response_, bytes_max);
   };
-  const auto is_finished = rpc_.streams_responses ? visit(to_stream, format_) : visit(to_body, format_);
+  const auto is_finished = json != nullptr ? convert_to_line(*json, bytes_max) : visit(to_body, format_);
   if (is_finished) return is_finished.value();
   fail(is_finished.error());
   drop_parts();
@@ -261,13 +232,11 @@ void HttpCall::check(Recount& recount) const {
     unsent += part.bytes.size();
     part.bytes.check(recount);
   }
-  copy_.check(recount);
   recount.compare("an HTTP response", unsent_bytes_, unsent);
 }
 
 std::uint64_t HttpCall::held_bytes() const {
-  return left_of(message_.size(), copy_.reserved_bytes()) + context_.credentials.token.size() +
-         visit([](const auto& format) { return format.held_bytes(); }, format_);
+  return context_.credentials.token.size() + visit([](const auto& format) { return format.held_bytes(); }, format_);
 }
 
 }  // namespace metastore::api

@@ -13,7 +13,6 @@
 
 #include "api/calls/call_context.h"
 #include "api/calls/call_table.h"
-#include "api/calls/copy_grant.h"
 #include "api/calls/session_options.h"
 #include "api/calls/store_messages.h"
 #include "api/grpc/grpc.h"
@@ -83,7 +82,6 @@ class HttpCall final : public port::CallSink {
   /// Each returns false if the first part is not finished.
   bool convert_part(std::uint64_t bytes_max);
   Result<bool, GrpcStatus> convert_to_line(JsonCall& json, std::uint64_t bytes_max);
-  Result<bool, GrpcStatus> convert_to_events(KeyCall& keys);
   void send_body();
   void end_response();
 
@@ -108,8 +106,6 @@ class HttpCall final : public port::CallSink {
   std::uint64_t announced_bytes_ = 0;                 ///< For the next message.
   bool is_within_line_ = false;                       ///< A message of a JSON stream is converted in part.
   std::uint64_t line_bytes_ = 0;                      ///< What is not sent yet of the text of a long message.
-  std::string message_;                               ///< The first parts of a message for a watcher of the key API.
-  CopyGrant copy_{account_, on_ready_};               ///< For that message, if it is long.
   HttpResponse response_{.content_type = json_text};  ///< Its body is what was converted and not sent.
 };
 

@@ -154,34 +154,32 @@ TEST_CASE("JSON watchers share a long event, and each gets it as one chunk or on
   CHECK(plain.take().ends_with("\r\n\r\n" + hexadecimal(text.size() + 1) + "\r\n" + text + "\n\r\n"));
 }
 
-TEST_CASE("watchers of the key API take turns at the memory, and all get it") {
+TEST_CASE("watchers of the key API share a long event, and its id waits for the next one") {
   const std::string value(500'000, 'v');
-  const Bytes event =
-      kv::build_message([&](auto& out) { out.message(11, [&] { out.message(2, [&] { out.text(5, value); }); }); });
-  constexpr std::uint64_t pool_bytes = 8'000'000;
-  testing::TestMember member({.limits = {.answers_bytes_max = pool_bytes}});
-  std::vector<Chunk> first;
-  for (std::uint64_t id = 1; id <= 50; ++id) {
-    member.exchange(member.connect(), "GET /keys/a?watch HTTP/1.1\r\nHost: a\r\n\r\n");
-    first.push_back({RequestId(id), 2 * event.size(), {event}});
+  const Bytes record = kv::build_message([&](auto& out) {
+    out.varint(3, 7);
+    out.text(5, value);
+  });
+  const Bytes head = kv::build_message([&](auto& out) {
+    out.open(11, record.size() + 4);
+    out.open(2, record.size());
+  });
+  const std::uint64_t bytes = 2 * (head.size() + record.size());
+  testing::TestMember member({.limits = {.connection_write_bytes = 10'000}});
+  std::vector<Chunk> chunks;
+  for (std::uint64_t id = 1; id <= 10; ++id) {
+    member.exchange(member.connect(), "GET /keys/a?watch HTTP/1.0\r\n\r\n");
+    chunks.push_back({RequestId(id), bytes, {head, record}});
   }
-  member.inbox.stream_events.clear();
-  member.gateway.stream(std::move(first), {});
-  std::uint64_t served = 0;
-  for (int round = 0; round < 100; ++round) {
-    // The replica sends the second half once the first one is taken.
-    for (const Event& input : std::exchange(member.inbox.stream_events, {})) {
-      const auto* drained = get_if<StreamDrained>(&input);
-      if (drained == nullptr || (served >> drained->id.value() & 1) != 0) continue;
-      served |= std::uint64_t{1} << drained->id.value();
-      member.gateway.stream({{drained->id, 0, {event}}}, {});
-    }
-    member.loop.settle();
-    const MemoryBudget& budget = member.gateway.budget();
-    CHECK(budget.bytes(Pool::answers) + budget.bytes(Pool::requests) < 2 * pool_bytes);
-    member.settle();
-  }
-  for (const auto& socket : member.sockets) CHECK(socket->take().size() > 1'330'000);
+  member.gateway.stream(std::move(chunks), {});
+  member.loop.settle();
+  CHECK(member.gateway.budget().bytes(Pool::answers) < 2 * record.size());
+  member.gateway.stream({{RequestId(1), 0, {head, record}}}, {{RequestId(2), ErrorCode::stopped}});
+  member.settle();
+  const std::string event = "event: put\ndata: {\"mod_revision\":\"7\",\"value\":\"" + encode_base64(value) + "\"}\n";
+  CHECK(member.sockets[0]->take().ends_with("\r\n\r\n" + event + "id: 7.1\n\n" + event + "id: 7\n\n"));
+  CHECK(member.sockets[1]->take().find(event + "id: 7.1\n\nevent: error\n") != std::string::npos);
+  CHECK(member.sockets[2]->take().ends_with(event));
 }
 
 TEST_CASE("a stream that fails within a frame sends nothing more") {
