@@ -61,6 +61,11 @@ struct SmallMember : TestMember {
     settle();
     return socket;
   }
+  /// The replica reports a large response that waits to begin.
+  void defer() {
+    const PoolLevel& level = gateway.budget().level(Pool::answers);
+    report(false, {level.size - level.mark() + 1});
+  }
   /// This field of each line about a limit.
   std::vector<std::string> all_logged(std::size_t field) const {
     std::vector<std::string> texts;
@@ -85,7 +90,7 @@ TEST_CASE("large requests wait for room, and small calls on the same connection 
   for (int i = 0; i < 6; ++i) client.http2.call(put, filler(150'000), std::nullopt);
   client.exchange();
   CHECK(member.inbox.requests.size() == 1);
-  CHECK(member.gateway.budget().has_waiting(Pool::requests));
+  CHECK(member.gateway.budget().has_waiter(Pool::requests));
   client.http2.call(put, Bytes::copy_of("small"), std::nullopt);
   client.exchange();
   CHECK(member.inbox.requests.back().message.view() == "small");
@@ -121,7 +126,7 @@ TEST_CASE("a large write whose response waits for memory holds up no other large
   SmallMember member;
   member.add_large_writers(2);
   REQUIRE(member.inbox.requests.size() == 1);
-  member.report(false, false, {RequestId(1)});
+  member.report(false, {}, {RequestId(1)});
   member.loop.settle();
   CHECK(member.inbox.requests.size() == 2);
 }
@@ -262,7 +267,7 @@ TEST_CASE("an event for many streams of one connection counts once there, and do
   CHECK(std::ranges::count(member.inbox.stream_events, Event(ConnectionFull{1, true})) == 0);
 }
 
-TEST_CASE("a connection that only pings is closed when memory is short, and the log names the holders") {
+TEST_CASE("a connection that only pings is closed when a call waits, and the log names the holders") {
   SmallMember member;
   TestClient& watcher = member.client();
   watcher.http2.open(watch, std::nullopt);
@@ -271,6 +276,7 @@ TEST_CASE("a connection that only pings is closed when memory is short, and the 
   member.gateway.stream({{RequestId(1), 1'000, {filler(1'000)}}}, {});
   watcher.exchange();
   CHECK(watcher.http2.take_received().size() == 1);
+  member.defer();
   member.loop.advance(stall - two_looks);
   member.exchange(stalled, FrameWriter::ping());
   CHECK(!stalled.destroyed);
@@ -301,26 +307,27 @@ TEST_CASE("stalled streams go first, then stalled connections, then the slowest,
   Account others(member.gateway.budget(), 99, "");
   const auto fill = [&](bool has_waiter) {
     others.add(Pool::answers, member.gateway.budget().level(Pool::answers).room_below_mark());
-    member.report(false, has_waiter);
+    has_waiter ? member.defer() : member.report();
     member.loop.advance(two_looks);
     return member.causes().size();
   };
-  REQUIRE(fill(false) == 1);
+  CHECK(fill(false) == 0);
+  REQUIRE(fill(true) == 1);
   CHECK(member.causes().back().ends_with(" 60005 bytes that others need"));
-  CHECK(fill(false) == 2);
+  CHECK(fill(true) == 2);
   CHECK(!stalled.destroyed);
-  CHECK(fill(false) == 3);
+  CHECK(fill(true) == 3);
   CHECK(stalled.destroyed);
   CHECK(fill(false) == 3);
   CHECK(fill(true) == 4);
-  CHECK(member.causes().back().starts_with("a stream is reset: it is the slowest, at 0 bytes a second"));
+  CHECK(member.causes().back().starts_with("a stream is reset: it is the slowest, at 1 bytes a second"));
   CHECK(member.held(Pool::answers) - others.bytes(Pool::answers) > 200'000);
 }
 
 TEST_CASE("a connection that holds much keeps its streams while it reads fast") {
   SmallMember member;
   FakeSocket& proxy = member.add_reader(0, 20'000'000);
-  member.report(false, true);
+  member.defer();
   for (int i = 0; i < 10; ++i) {
     member.exchange(proxy, FrameWriter::window_update(0, 1'000'000) + FrameWriter::window_update(1, 1'000'000));
     member.loop.advance(Duration::seconds(1));
@@ -335,6 +342,7 @@ TEST_CASE("a write that the socket takes in part is progress") {
                               FrameWriter::window_update(0, 1 << 30) + FrameWriter().call(1, put, "a"));
   socket.unwritten_bytes = 16'000;
   member.answer_all(budget_bytes * 9 / 10);
+  member.report(false, {.has_full_connection = true});
   for (int i = 0; i < 20; ++i) {
     socket.unwritten_bytes -= 10;
     member.loop.advance(Duration::seconds(1));
@@ -401,8 +409,10 @@ TEST_CASE("a JSON stream without an object is reset when its memory is needed") 
         write.headers(stream, {{":method", "POST"}, {":scheme", "http"}, {":path", "/v3/watch"}, {":authority", "a"}},
                       false));
   }
-  member.add_large_writers(1);
+  member.loop.advance(stall);
+  member.exchange(member.connect(), "POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 100000\r\n\r\n");
   const std::uint64_t held = member.held(Pool::requests);
+  member.add_large_writers(1);
   for (int i = 0; i < 5; ++i) {
     member.loop.advance(Duration::seconds(1));
     member.exchange(socket, "");
@@ -420,6 +430,7 @@ TEST_CASE("a stream that stalls on a busy connection is reset when its memory is
   testing::FrameReader read;
   read.read(member.exchange(socket, asked));
   member.answer_all(budget_bytes * 3 / 4);
+  member.report(false, {.has_full_connection = true});
   std::vector<std::string> resets;
   for (int i = 0; i < 5; ++i) {
     for (const std::string& frame : read.read(member.exchange(socket, FrameWriter::window_update(3, 50'000)))) {
@@ -432,7 +443,7 @@ TEST_CASE("a stream that stalls on a busy connection is reset when its memory is
   CHECK(member.held(Pool::answers) < budget_bytes);
 }
 
-TEST_CASE("stalled streams go if they keep their connection full, although the pool is not short") {
+TEST_CASE("stalled streams go if a call waits for their full connection, although the pool is not short") {
   SmallMember member;
   FakeSocket& socket = member.connect();
   // The stream takes a quarter of its response, which counts whole until it has left.
@@ -440,10 +451,12 @@ TEST_CASE("stalled streams go if they keep their connection full, although the p
                               FrameWriter::window_update(0, 1 << 30) + FrameWriter().call(1, put, "a"));
   member.answer_all(budget_bytes * 2 / 5);
   for (int i = 0; i < 10; ++i) member.exchange(socket, "");
-  REQUIRE(member.gateway.budget().has_waiting(Pool::answers));
-  member.loop.advance(stall + two_looks * 2);
+  member.loop.advance(stall * 2);
+  CHECK(member.causes().empty());
+  member.report(false, {.has_full_connection = true});
+  member.loop.advance(two_looks);
   CHECK(member.causes().size() == 1);
-  CHECK(!member.gateway.budget().has_waiting(Pool::answers));
+  CHECK(!member.gateway.budget().has_waiter(Pool::answers));
 }
 
 TEST_CASE("once a blocked connection has its room, other stalled clients stay while the pool is not short") {
@@ -452,6 +465,7 @@ TEST_CASE("once a blocked connection has its room, other stalled clients stay wh
   member.exchange(blocked, FrameWriter::preface() + FrameWriter::settings({{4, 0}}) + FrameWriter().call(1, put, "a"));
   member.answer_all(budget_bytes * 2 / 5);
   member.add_reader(0, budget_bytes / 10);
+  member.report(false, {.has_full_connection = true});
   for (int i = 0; i < 1'000 && member.causes().empty(); ++i) member.loop.advance(Duration::milliseconds(10));
   REQUIRE(member.causes().size() == 1);
   for (int i = 0; i < 5; ++i) member.add_reader(0, budget_bytes / 10);
@@ -542,6 +556,7 @@ TEST_CASE("the queue of a socket counts, bounds its writes, and is dropped with 
     CHECK(successes(client) == 1);
   }
   SUBCASE("it stalls") {
+    member.defer();
     for (int look = 0; look < 2; ++look) member.loop.advance(stall + two_looks);
     CHECK(client.socket.destroyed);
     CHECK(client.socket.discards);

@@ -213,8 +213,7 @@ void ClientConnection::update_fullness() {
 }
 
 void ClientConnection::add_holders(Pool pool, Instant since, Instant now, std::vector<Holder>& holders) const {
-  using enum Holder::Kind;
-  Holder own{keeps_up, number_, 0, account_.bytes(pool)};
+  Holder own{number_, 0, account_.bytes(pool)};
   if (is_gone_ || own.bytes == 0) return;
   const auto* http1 = get_if<Http1Exchanges>(&protocol_);
   // A request is late only if this member has read all that came. A parked connection's window updates wait unread.
@@ -227,11 +226,10 @@ void ClientConnection::add_holders(Pool pool, Instant since, Instant now, std::v
     progress = http1->sending();
   }
   if (progress.is_behind(since)) {
-    own.kind = progress.is_stalled(since) ? stalled_connection : http1 != nullptr ? slow_stream : slow_connection;
+    own.bytes_a_second = progress.is_stalled(since) ? 0 : progress.bytes_a_second(now);
     own.pause = progress.pause(now);
-    own.bytes_a_second = progress.bytes_a_second(now);
   }
-  if (own.kind != keeps_up || own.bytes > light_bytes) holders.push_back(own);
+  if (progress.is_behind(since) || own.bytes > light_bytes) holders.push_back(own);
 
   const auto* http2 = get_if<Http2Calls>(&protocol_);
   if (http2 == nullptr || is_closing_ || !is_at_fault) return;
@@ -239,15 +237,11 @@ void ClientConnection::add_holders(Pool pool, Instant since, Instant now, std::v
   http2->add_holders(pool, since, now, holders);
   const std::span streams = std::span(holders).subspan(first);
   std::uint64_t bytes_a_second = 0;
+  for (const Holder& stream : streams) bytes_a_second += stream.bytes_a_second;
   for (Holder& stream : streams) {
     // On a slow link, a stream's window stays shut until its earlier bytes have arrived.
-    if (own.kind == slow_connection) {
-      stream.kind = slow_stream;
-      stream.is_paused = false;
-    }
-    if (stream.is_slow()) bytes_a_second += stream.bytes_a_second;
+    if (own.is_slow() || stream.is_slow()) stream.bytes_a_second = own.is_slow() ? own.bytes_a_second : bytes_a_second;
   }
-  for (Holder& stream : streams) stream.bytes_a_second = bytes_a_second;
 }
 
 bool ClientConnection::reset(StreamId stream, Limit limit) {

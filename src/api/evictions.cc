@@ -12,11 +12,10 @@ namespace {
 constexpr Duration look_interval = Duration::milliseconds(100);
 constexpr Duration holders_line_interval = Duration::seconds(10);
 
-/// The slowest of the slow, and the largest of the others, go first. Among equals, the newest does.
+/// The slowest go first. Among equals, streams go before connections, then the largest, and then the newest.
 void sort_for_eviction(std::vector<Holder>& holders) {
   const auto key = [](const Holder& holder) {
-    return std::tuple(holder.kind, holder.is_slow() ? holder.bytes_a_second : 0, ~holder.bytes, ~holder.connection,
-                      ~holder.stream);
+    return std::tuple(holder.bytes_a_second, holder.stream == 0, ~holder.bytes, ~holder.connection, ~holder.stream);
   };
   // This is a total order, because no two holders have the same connection and stream.
   std::sort(holders.begin(), holders.end(), [&](const Holder& a, const Holder& b) { return key(b) < key(a); });
@@ -36,6 +35,11 @@ Evictions::Evictions(const Limits& limits, const MemoryBudget& budget, const Cli
       budget_(budget),
       connections_(connections) {}
 
+bool Evictions::is_contested() const {
+  return std::ranges::any_of(transit_pools,
+                             [this](Pool pool) { return budget_.has_waiter(pool) || budget_.overflows(pool); });
+}
+
 bool Evictions::is_due(Instant now) const {
   return is_contested() || (budget_.excess_percent() > 0 && now >= sheds_at_);
 }
@@ -47,8 +51,8 @@ void Evictions::look(Instant now) {
     sheds_at_ = now + look_interval;
     choose_excess();
   }
-  was_contested_ = was_contested_ || is_contested();
-  if (!was_contested_ && looked_at_ == Instant::never()) return;
+  const bool has_contest = is_contested();
+  if (!has_contest && looked_at_ == Instant::never()) return;
   looked_at_ = std::min(looked_at_, now);
   const bool is_time = now >= wake_at();
   for (const Pool pool : transit_pools) {
@@ -57,19 +61,16 @@ void Evictions::look(Instant now) {
     // A stall must be complete at the previous look. If this process has paused, the sockets were polled since. An
     // overflow leaves no time for that.
     const Instant since = overflows_[pool] ? now - look_interval : looked_at_ - stall_time_;
-    rankings_[pool] = was_contested_ ? rank(pool, since, now) : std::vector<Holder>();
-    // In an overflow, the ranking alone decides.
-    blockers_[pool] = overflows_[pool] ? std::vector<Holder>() : blockers(pool, since);
-    was_blocked_[pool] = !blockers_[pool].empty();
+    rankings_[pool] = has_contest ? rank(pool, since, now) : std::vector<Holder>();
   }
-  if (is_time) looked_at_ = std::exchange(was_contested_, is_contested()) ? now : Instant::never();
+  if (is_time) looked_at_ = has_contest ? now : Instant::never();
 }
 
 std::vector<Holder> Evictions::rank(Pool pool, Instant since, Instant now) const {
   std::vector<Holder> holders;
   for (const auto& [number, connection] : connections_) connection->add_holders(pool, since, now, holders);
   for (Holder& holder : holders) {
-    if (holder.is_slow() && holder.bytes_a_second >= fast_bytes_a_second_) holder.kind = Holder::Kind::keeps_up;
+    if (holder.is_slow() && holder.bytes_a_second > fast_bytes_a_second_) holder.bytes_a_second = Holder::keeps_up;
   }
   sort_for_eviction(holders);
   return holders;
@@ -93,41 +94,27 @@ void Evictions::choose_excess() {
   while (bytes > 0 && !holders.empty()) bytes = left_of(bytes, excess_.emplace_back(take_last(holders)).bytes);
 }
 
-std::vector<Holder> Evictions::blockers(Pool pool, Instant since) const {
-  std::vector<Holder> streams = rankings_[pool];
-  std::erase_if(streams, [&](const Holder& holder) {
-    return !holder.is_paused || !connections_.at(holder.connection)->account().has_waited_for(pool, since);
-  });
-  return streams;
-}
-
 bool Evictions::must_go(const Holder& holder, Pool pool) const {
   if (overflows_[pool]) return budget_.overflows(pool);
-  // Just below the mark, a blocked connection could begin only one call in each stall time.
-  const PoolLevel& level = budget_.level(pool);
-  if (holder.is_stalled() && (level.is_short() || (was_blocked_[pool] && level.held > level.size / 2))) return true;
-  return holder.kind != Holder::Kind::keeps_up && budget_.is_needed(pool);
+  return holder.is_stalled() ? budget_.has_waiter(pool) : holder.is_slow() && budget_.is_needed(pool);
 }
 
 std::optional<Eviction> Evictions::next(Instant now) {
   if (!excess_.empty())
     return Eviction{take_last(excess_), Pool::connections, &Limits::memory_bytes_max, "the store needs its memory"};
   for (const Pool pool : transit_pools) {
-    const bool has_blockers = !blockers_[pool].empty();
-    std::vector<Holder>& ranking = has_blockers ? blockers_[pool] : rankings_[pool];
-    const bool is_due = has_blockers || (!ranking.empty() && must_go(ranking.back(), pool));
+    std::vector<Holder>& ranking = rankings_[pool];
+    const bool is_due = !ranking.empty() && must_go(ranking.back(), pool);
     if (is_due || budget_.is_needed(pool)) log_holders(pool, now);
     if (is_due)
       return eviction_of(take_last(ranking), pool, overflows_[pool] ? &Limits::memory_bytes_max : budget_.limit(pool));
-    // The blocked connections have their room now, and may fill it without further evictions.
-    was_blocked_[pool] = false;
   }
   return std::nullopt;
 }
 
 Eviction eviction_of(const Holder& holder, Pool pool, Limit limit) {
   const std::string held = " with " + std::to_string(holder.bytes) + " bytes that others need";
-  if (holder.kind == Holder::Kind::keeps_up) return {holder, pool, limit, "it holds the most, and memory runs out"};
+  if (holder.bytes_a_second == Holder::keeps_up) return {holder, pool, limit, "it holds the most, and memory runs out"};
   if (holder.is_stalled())
     return {holder, pool, limit, "stalled for " + std::to_string(holder.pause.milliseconds()) + " ms" + held};
   return {holder, pool, limit,

@@ -1,6 +1,6 @@
-// Decides which clients lose their memory when a pool is short, and in which order (docs/internals/backpressure.md).
-// While the pools have room, a client may pause for as long as it likes. Connections must also go if the store has
-// grown into their memory. This class only chooses; the gateway ends the streams and connections.
+// Decides which clients lose their memory when a call waits for it, and in which order
+// (docs/internals/backpressure.md). Until then, a client may pause for as long as it likes. Connections must also go if
+// the store has grown into their memory. This class only chooses; the gateway ends the streams and connections.
 #ifndef METASTORE_API_EVICTIONS_H_
 #define METASTORE_API_EVICTIONS_H_
 
@@ -50,15 +50,9 @@ class Evictions {
   Instant wake_at() const;
 
  private:
-  /// Whether the pool is short, or a connection has its share of it.
-  bool is_contested(Pool pool) const {
-    return budget_.level(pool).is_short() || budget_.has_waiting(pool);
-  }
-  bool is_contested() const { return is_contested(Pool::requests) || is_contested(Pool::answers); }
+  bool is_contested() const;
   /// `since`: a client is stalled or slow if it has been so since then.
   std::vector<Holder> rank(Pool pool, Instant since, Instant now) const;
-  /// The paused streams of each connection that has waited for room since then.
-  std::vector<Holder> blockers(Pool pool, Instant since) const;
   bool must_go(const Holder& holder, Pool pool) const;
   /// Chooses the connections with the most streams, the newest first. Their watchers and locks leave with them.
   void choose_excess();
@@ -70,14 +64,11 @@ class Evictions {
   const MemoryBudget& budget_;
   const ClientConnections& connections_;
   PerPool<std::vector<Holder>> rankings_;  ///< The last holder goes first.
-  PerPool<std::vector<Holder>> blockers_;  ///< They go before all others.
   PerPool<bool> overflows_;                ///< When the pool was ranked.
-  PerPool<bool> was_blocked_;              ///< It had blockers then, and the evictions for them are not over.
   PerPool<Instant> logs_at_;
   std::vector<Holder> excess_;
   Instant sheds_at_;                      ///< By then the ledger shows the last shedding.
   Instant looked_at_ = Instant::never();  ///< Never, while no pool is contested.
-  bool was_contested_ = false;            ///< Since then.
 };
 
 }  // namespace metastore::api

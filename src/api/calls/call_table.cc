@@ -302,7 +302,7 @@ void CallTable::on_drained(const StreamDrained& event) {
   // Returning credit costs the replica a turn, and these streams send many small messages. So their credit is returned
   // in larger amounts. The amount must stay below the smallest window.
   const bool is_chatty = call.method == kv::Method::watch || call.method == kv::Method::lease_keep_alive;
-  if (is_chatty && call.withheld_bytes < grant_bytes(limits_) / 4) return;
+  if (is_chatty && call.withheld_bytes < credit_step_bytes(limits_)) return;
   inbox_.post(StreamDrained{event.id, std::exchange(call.withheld_bytes, 0)});
 }
 

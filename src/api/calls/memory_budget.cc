@@ -31,7 +31,7 @@ void MemoryBudget::follow(const port::Capacity& capacity) {
         {memory.budget(use), bytes(pool)}, memory.limit(use), memory.charged(use), memory.overflow_bytes(use)};
   }
   is_engine_behind_ = capacity.is_engine_behind;
-  has_deferred_ = capacity.has_deferred;
+  demand_ = capacity.demand;
   const std::uint64_t excess = memory.excess_of_clients();
   excess_percent_ = excess == 0 ? 0 : 100 * excess / memory.of_clients() + 1;
   // More requests at once are no faster.
@@ -58,8 +58,10 @@ Limit MemoryBudget::refusing_limit(std::uint64_t clients) const {
 bool MemoryBudget::is_report_due(Pool pool) const {
   const PoolLevel& real = level(pool);
   const PoolLevel reported{real.size, pools_[pool].reported_bytes};
+  const std::uint64_t awaited_bytes = pool == Pool::answers ? demand_.room_bytes : 0;
   return reported.is_outdated(real.held) || reported.is_short() != real.is_short() ||
-         (reported.room() == 0) != (real.room() == 0);
+         (reported.room() == 0) != (real.room() == 0) ||
+         (reported.room() < awaited_bytes) != (real.room() < awaited_bytes);
 }
 
 std::uint64_t MemoryBudget::write_bytes_max(std::uint64_t pace_bytes) const {
@@ -70,9 +72,13 @@ std::uint64_t MemoryBudget::write_bytes_max(std::uint64_t pace_bytes) const {
 }
 
 bool MemoryBudget::is_needed(Pool pool) const {
-  if (level(pool).room() == 0) return true;
-  if (pool == Pool::answers) return has_deferred_ && level(pool).is_short();
-  return !unreserved_.empty() && allowance(pool) == 0;
+  if (now < is_needed_until_[pool] && level(pool).is_short()) return true;
+  return pool == Pool::answers ? level(pool).room() < demand_.room_bytes : !unreserved_.empty() && allowance(pool) == 0;
+}
+
+bool MemoryBudget::has_waiter(Pool pool) const {
+  if (is_needed(pool)) return true;
+  return pool == Pool::answers ? demand_.has_full_connection && !full_.empty() : !unreserved_.empty();
 }
 
 std::optional<std::uint64_t> MemoryBudget::take_unreserved() {
@@ -153,16 +159,15 @@ bool Account::may_wait() const {
   return left_of(level.held, budget_.reserved_bytes_) < std::min(left, level.size / 2);
 }
 
-void Account::wait_for_reservation() {
-  budget_.unreserved_.add(connection_);
-  if (std::exchange(has_reserved_, false)) waits_since_[Pool::requests] = budget_.now;
+void Account::on_refused(Pool pool) {
+  const auto stall_ms = static_cast<std::int64_t>(budget_.limits_.client_stall_ms);
+  budget_.is_needed_until_[pool] = budget_.now + Duration::milliseconds(stall_ms);
 }
 
 bool Account::has_room_for_answers() const { return bytes_[Pool::answers] <= budget_.allowance(Pool::answers); }
 
 bool Account::update_fullness(bool is_link_busy) {
   if (const std::uint64_t bytes = has_room_for_answers() ? 0 : bytes_[Pool::answers]; bytes != full_at_bytes_) {
-    if (full_at_bytes_ == 0) waits_since_[Pool::answers] = budget_.now;
     budget_.full_.erase({std::exchange(full_at_bytes_, bytes), connection_});
     if (bytes > 0) budget_.full_.emplace(bytes, connection_);
   }
@@ -200,7 +205,6 @@ void Account::check(Recount& recount, PerPool<std::uint64_t> bytes) const {
 }
 
 void Reservation::count(std::uint64_t former, std::uint64_t bytes) {
-  account_->has_reserved_ = account_->has_reserved_ || bytes > 0;
   replace_part(account_->reserved_bytes_, former, bytes);
   replace_part(account_->budget_.reserved_bytes_, former, bytes);
   account_->replace(Pool::requests, former, bytes);

@@ -88,8 +88,10 @@ class MemoryBudget {
   void on_reported(Pool pool) { pools_[pool].reported_bytes = bytes(pool); }
   /// The most that one write takes, and that a socket may hold before the next one. `pace_bytes`: see SocketQueues.
   std::uint64_t write_bytes_max(std::uint64_t pace_bytes) const;
-  /// Whether the pool is full, or a call waits because it is short.
+  /// Whether a call or an event waits for room in the pool, or was just refused for lack of it.
   bool is_needed(Pool pool) const;
+  /// The same, or one waits because its own connection has its share of the pool.
+  bool has_waiter(Pool pool) const;
   /// Whether the pool is so far beyond its size that it threatens the memory limit.
   bool overflows(Pool pool) const { return bytes(pool) > pools_[pool].overflow_bytes; }
   /// The part of the clients' connections that must go, because the store needs their memory.
@@ -101,8 +103,6 @@ class MemoryBudget {
 
   /// What one connection may hold of the responses, or of reservations.
   std::uint64_t allowance(Pool pool) const;
-  /// Whether a connection is full, or has a large request that waits for room.
-  bool has_waiting(Pool pool) const { return pool == Pool::answers ? !full_.empty() : !unreserved_.empty(); }
   /// The next connection whose large request may find room. It must wait again if it finds none.
   std::optional<std::uint64_t> take_unreserved();
   /// A full connection that has room again.
@@ -145,8 +145,9 @@ class MemoryBudget {
   const Limits& limits_;
   port::Logger* log_ = nullptr;
   PerPool<PoolState> pools_;
+  PerPool<Instant> is_needed_until_;  ///< After a refusal, because its client will ask again.
   bool is_engine_behind_ = false;
-  bool has_deferred_ = false;
+  Demand demand_;
   std::uint64_t excess_percent_ = 0;
   std::uint64_t submitted_bytes_ = 0;
   std::uint64_t submitted_bytes_max_ = 0;
@@ -173,6 +174,8 @@ class Account {
   std::uint64_t connection() const { return connection_; }
   std::string_view client() const { return client_; }
   void report(Limit limit, std::string_view cause) const { budget_.report(limit, client_, cause); }
+  /// A call is refused for lack of room in the pool. It counts like one that waits.
+  void on_refused(Pool pool);
 
   std::uint64_t bytes(Pool pool) const { return bytes_[pool]; }
   /// A part of Pool::requests.
@@ -195,7 +198,7 @@ class Account {
   /// Whether the first window of a large request may stay, until the request has a reservation.
   bool may_wait() const;
   /// Asks for a call of ClientConnection::use_room() once a large request may find room.
-  void wait_for_reservation();
+  void wait_for_reservation() { budget_.unreserved_.add(connection_); }
 
   /// Whether it holds less of the responses than is left.
   bool has_room_for_answers() const;
@@ -206,8 +209,6 @@ class Account {
   bool waits_for(Pool pool) const {
     return pool == Pool::answers ? full_at_bytes_ > 0 : budget_.unreserved_.contains(connection_);
   }
-  /// Whether it has waited so since then, and got no room in between.
-  bool has_waited_for(Pool pool, Instant since) const { return waits_for(pool) && waits_since_[pool] <= since; }
 
   /// Streaming calls may stay for long, so they are counted apart. Returns the limit that refuses this one, or null.
   [[nodiscard]] Limit open_stream();
@@ -234,8 +235,6 @@ class Account {
   PerPool<std::uint64_t> bytes_;
   SharedParts shared_;  ///< Among its streams.
   std::uint64_t reserved_bytes_ = 0;
-  PerPool<Instant> waits_since_;
-  bool has_reserved_ = true;         ///< Since it began to wait for a reservation.
   std::uint64_t full_at_bytes_ = 0;  ///< Its entry among the full connections. 0: it has none.
   std::uint64_t streams_ = 0;
 };

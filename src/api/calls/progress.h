@@ -30,10 +30,10 @@ class Progress {
   bool is_stalled(Instant since) const { return moved_at_ <= since; }
   /// Whether bytes have waited since then. A stalled client is behind too.
   bool is_behind(Instant since) const { return lap_began_at_ <= since; }
-  /// Both require: it is behind.
+  /// Both require: it is behind. The rate is at least 1.
   Duration pause(Instant now) const { return now - moved_at_; }
   std::uint64_t bytes_a_second(Instant now) const {
-    return lap_moved_bytes_ * 1'000 / static_cast<std::uint64_t>((now - lap_began_at_).milliseconds() + 1);
+    return lap_moved_bytes_ * 1'000 / static_cast<std::uint64_t>((now - lap_began_at_).milliseconds() + 1) + 1;
   }
 
  private:
@@ -45,26 +45,16 @@ class Progress {
 
 /// A stream or a connection that holds memory of a pool.
 struct Holder {
-  /// In the order of eviction.
-  enum class Kind : std::uint8_t {
-    stalled_stream,
-    stalled_connection,
-    slow_stream,
-    slow_connection,
-    keeps_up
-  };
+  static constexpr std::uint64_t keeps_up = UINT64_MAX;
 
-  Kind kind = Kind::keeps_up;
   std::uint64_t connection = 0;
   std::int32_t stream = 0;  ///< 0: the whole connection.
   std::uint64_t bytes = 0;
+  std::uint64_t bytes_a_second = keeps_up;  ///< 0: it is stalled. A slow stream has the rate of its connection.
   Duration pause = {};
-  std::uint64_t bytes_a_second = 0;  ///< Of all slow streams of its connection.
-  bool is_paused =
-      false;  ///< A stream has moved nothing for one stall time. With a large window, it is only slow so far.
 
-  bool is_stalled() const { return kind <= Kind::stalled_connection; }
-  bool is_slow() const { return kind == Kind::slow_stream || kind == Kind::slow_connection; }
+  bool is_stalled() const { return bytes_a_second == 0; }
+  bool is_slow() const { return !is_stalled() && bytes_a_second != keeps_up; }
 };
 
 }  // namespace metastore::api

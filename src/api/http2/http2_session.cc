@@ -278,6 +278,7 @@ bool Http2Session::admit(Stream& stream) {
     streaming_calls_ += stream.is_counted;
   } else if (unused_.empty() && !account_.has_room_for_small_call()) {
     limit = account_.budget().limit(Pool::requests);
+    account_.on_refused(Pool::requests);
   }
   if (limit != nullptr) refuse_at(limit, stream);
   return limit == nullptr;
@@ -285,7 +286,8 @@ bool Http2Session::admit(Stream& stream) {
 
 void Http2Session::add_holders(Pool pool, Instant since, Instant now, std::vector<Holder>& holders) const {
   // grpc-go opens a window only after its reader has taken a quarter of it, and windows grow to 16 MiB. So a steady
-  // reader is silent for longer. Source: inFlow.onRead in its flowcontrol.go, and bdpLimit.
+  // reader is silent for longer, which it may be unless its connection is full.
+  // Source: inFlow.onRead in its flowcontrol.go, and bdpLimit.
   constexpr std::int64_t usual_window_bytes = 1 << 20;
   const std::int64_t stall_times = std::clamp<std::int64_t>(transport_.first_send_window() / usual_window_bytes, 1, 16);
   const Instant window_due_since = now - (now - since) * stall_times;
@@ -294,15 +296,16 @@ void Http2Session::add_holders(Pool pool, Instant since, Instant now, std::vecto
     const Progress& progress = is_arriving ? stream->sending : stream->taking;
     // With an open window, an answer waits for the link.
     const bool is_paused = progress.is_stalled(since) && (is_arriving || transport_.send_window(*stream) <= 0);
-    const bool is_stalled = is_paused && (pool == Pool::requests || progress.is_stalled(window_due_since));
+    const bool is_stalled =
+        is_paused && (pool == Pool::requests || account_.waits_for(pool) || progress.is_stalled(window_due_since));
     // An open call counts among the requests until its answer has left. That is little, unless it stays for ever.
     const bool holds = pool == Pool::answers || is_arriving || (is_stalled && !stream->is_counted);
     if (!holds || !progress.is_behind(since)) continue;
     const std::uint64_t bytes = pool == Pool::answers
                                     ? stream->body.unsent_bytes()
                                     : open_call_bytes + stream->received_bytes + stream->reservation.bytes();
-    holders.push_back({is_stalled ? Holder::Kind::stalled_stream : Holder::Kind::slow_stream, account_.connection(),
-                       stream->number(), bytes, progress.pause(now), progress.bytes_a_second(now), is_paused});
+    holders.push_back({account_.connection(), stream->number(), bytes, is_stalled ? 0 : progress.bytes_a_second(now),
+                       progress.pause(now)});
   }
 }
 

@@ -19,7 +19,9 @@ bool Reservations::pace(CallStream& stream) {
   unfinished_.remove(stream.unfinished);
   without_room_.insert(stream.number());
   account_.wait_for_reservation();
-  return account_.may_wait();
+  if (account_.may_wait()) return true;
+  account_.on_refused(Pool::requests);
+  return false;
 }
 
 std::uint64_t Reservations::expected_bytes(const CallStream& stream) const {

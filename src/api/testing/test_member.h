@@ -57,8 +57,8 @@ struct TestMember {
     gateway.reply(std::move(replies));
   }
   /// The replica has had a turn.
-  void report(bool is_engine_behind = false, bool has_deferred = false, std::vector<RequestId> executed = {}) {
-    gateway.on_turn({facts.charged, is_engine_behind, has_deferred, executed});
+  void report(bool is_engine_behind = false, Demand demand = {}, std::vector<RequestId> executed = {}) {
+    gateway.on_turn({facts.charged, is_engine_behind, demand, executed});
   }
   void close(FakeSocket& socket) {
     socket.user->on_closed();

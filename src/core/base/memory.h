@@ -62,6 +62,12 @@ struct PoolLevel {
   bool is_outdated(std::uint64_t bytes) const;
 };
 
+/// What the replica's calls and events wait for, although their own clients have taken all that they got.
+struct Demand {
+  std::uint64_t room_bytes = 0;     ///< The pool of responses must have so much room.
+  bool has_full_connection = false;  ///< Another one waits for the other streams of its connection.
+};
+
 class Memory {
  public:
   using Charges = std::array<std::uint64_t, use_names.size()>;

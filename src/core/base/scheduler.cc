@@ -40,14 +40,28 @@ void Scheduler::join_round(std::uint64_t connection) {
 }
 
 void Scheduler::ask(Cursor& cursor, Grant grant) {
-  if (cursor.undrained_bytes >= window_bytes() || is_queued(cursor)) return;
-  cursor.ticket = ++last_ticket_;
-  queue_.emplace(std::pair(cursor.connection, cursor.ticket), grant);
-  join_round(cursor.connection);
+  if (!is_queued(cursor)) {
+    if (cursor.undrained_bytes >= window_bytes()) return;
+    cursor.ticket = ++last_ticket_;
+    queue_.emplace(std::pair(cursor.connection, cursor.ticket), grant);
+    join_round(cursor.connection);
+  }
+  if (cursor.undrained_bytes <= credit_step_bytes(limits_)) drained_.emplace(cursor.connection, cursor.ticket);
+}
+
+Demand Scheduler::demand(bool has_lagging) const {
+  const auto has_drained = [this](std::uint64_t connection) {
+    const auto first = drained_.lower_bound({connection, 0});
+    return first != drained_.end() && first->first == connection;
+  };
+  const std::uint64_t to_go_on = (has_lagging || !drained_.empty()) && !has_room() ? 1 : 0;
+  return {has_deferred() ? level().size - level().mark() + 1 : to_go_on,
+          !drained_.empty() && std::ranges::any_of(full_, has_drained)};
 }
 
 void Scheduler::withdraw(const Cursor& cursor) {
   const std::uint64_t connection = cursor.connection;
+  drained_.erase({connection, cursor.ticket});
   if (queue_.erase({connection, cursor.ticket}) == 0 || !deferred_.contains(connection)) return;
   const auto first = queue_.lower_bound({connection, 0});
   if (first != queue_.end() && first->first.first == connection && first->second.is_first) return;
@@ -85,6 +99,7 @@ std::optional<Grant> Scheduler::next() {
       has_granted_ = true;
       // A grant costs something, even if its cursor must wait for the disk.
       charge(connection, grant_bytes() / 512 + 1);
+      drained_.erase(first->first);
       return queue_.extract(first).mapped();
     }
     round_.pop_front();

@@ -28,6 +28,9 @@ inline std::uint64_t grant_bytes(const Limits& limits) {
   return std::min({limits.range_chunk_bytes, limits.range_bytes_a_step, limits.stream_credit_bytes});
 }
 
+/// The gateway returns the credit of a stream with small messages only from this amount on.
+inline std::uint64_t credit_step_bytes(const Limits& limits) { return grant_bytes(limits) / 4; }
+
 /// The state of one long answer. Its producer keeps it.
 struct Cursor {
   std::uint64_t connection = 0;
@@ -73,6 +76,8 @@ class Scheduler {
 
   bool is_short_of_memory() const { return level().is_short() || !full_.empty(); }
   bool has_deferred() const { return !deferred_.empty(); }
+  /// `has_lagging`: watchers lack events, and their streams can take them.
+  Demand demand(bool has_lagging) const;
 
   void set_full(std::uint64_t connection, bool is_full);
   const absl::btree_set<std::uint64_t>& full() const { return full_; }
@@ -124,6 +129,7 @@ class Scheduler {
   const Limits& limits_;
   const Memory& memory_;
   absl::btree_map<std::pair<std::uint64_t, std::uint64_t>, Grant> queue_;  ///< By connection and ticket.
+  absl::btree_set<std::pair<std::uint64_t, std::uint64_t>> drained_;      ///< Those of them whose clients wait.
   std::uint64_t last_ticket_ = 0;
   std::deque<std::uint64_t> round_;
   WaitQueue deferred_;
@@ -138,7 +144,7 @@ class Scheduler {
   Deferrals deferrals_;
   // Empty whenever a replica can be saved: deferrals_.
   METASTORE_FIELDS(queue_, last_ticket_, round_, spent_, full_, made_bytes_, work_bytes_, has_granted_, deferred_,
-                   promised_bytes_);
+                   promised_bytes_, drained_);
 };
 
 }  // namespace metastore

@@ -15,8 +15,6 @@ constexpr std::string_view checkup_script =
     ;
 /// Its lines need less room in the store than this.
 constexpr std::int64_t checkup_bytes = 5'000;
-/// A backup pauses once the pool is three quarters full. Its last message, about 32 KiB, must fit in the rest.
-constexpr std::uint64_t backup_pool_bytes_min = 4 * 33'000;
 
 /// The time of a call while the leader hands over: the election, the first entry of its term, and the call itself. No
 /// election timeout is part of it.
@@ -196,18 +194,6 @@ void Checkup::check_probes() {
     probes_.clear();
     lines_.clear();
   }
-  // When the memory for responses is full, a member resets a stream that has been behind for client_stall_ms. One
-  // backup can fill a tiny pool.
-  const Limits& limits = member().subject().limits;
-  probes_.remove_if([&](const Probe& probe) {
-    const bool is_evicted = probe.has_failed() && probe.line().starts_with("snapshot") &&
-                            probe.answer().ends_with(text(ErrorCode::leader_changed)) && stage_.plan.uses_sockets &&
-                            limits.clients_bytes_max < backup_pool_bytes_min &&
-                            std::cmp_greater_equal((now - probe.sent_at()).milliseconds(), limits.client_stall_ms) &&
-                            stage_.oracles.excuses(Excuse::evicted_backup);
-    if (is_evicted && awaited_ == &probe) awaited_ = nullptr;
-    return is_evicted;
-  });
   probes_.remove_if([&](const Probe& probe) {
     const bool is_late =
         now > stepped_at_ + bound_ || (is_leader_changing_ && now > probe.sent_at() + handover_bound(stage_.plan) &&

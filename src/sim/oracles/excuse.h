@@ -13,7 +13,6 @@ namespace metastore::sim {
   X(hidden_checkup, "a snapshot hides the outcome of a call of the checkup")               \
   X(late_handover, "a snapshot delays a call during a handover")                           \
   X(skipped_handover, "the checkup skips a handover for a snapshot")                       \
-  X(evicted_backup, "one slow backup fills the memory for responses")                      \
   X(unread_request, "turns in which requests wait for a checkpoint, and that for the log") \
   X(no_room, "a response may lack room")                                                   \
   X(pinned_compaction, "a compaction waits for its records to be freed")                   \

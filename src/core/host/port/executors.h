@@ -45,8 +45,8 @@ class LogReadExecutor {
 /// What the replica can take after a turn. The references are valid during the call only.
 struct Capacity {
   const Memory& memory;
-  bool is_engine_behind = false;             ///< Large writes should wait, before they must be refused.
-  bool has_deferred = false;                 ///< A response waits for room in its pool.
+  bool is_engine_behind = false;  ///< Large writes should wait, before they must be refused.
+  Demand demand = {};
   std::span<const RequestId> executed = {};  ///< See Effects::executed.
 };
 

@@ -59,6 +59,7 @@ struct Calls {
   std::uint64_t held_bytes() const {
     return (waiting.size() + large_answers.size()) * 512 + admissions.stream_bytes() + watches.outboxes_bytes();
   }
+  Demand demand() const { return scheduler.demand(!watches.watchers().lagging().empty()); }
   static void send(std::vector<watch::Response> responses, Effects& effects);
 
   const Limits& limits;

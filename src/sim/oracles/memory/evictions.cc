@@ -55,13 +55,20 @@ void EvictionOracle::check_victim(const Holder& victim) {
     fail("evicts a client, although no other call needs its memory");
 }
 
+bool EvictionOracle::has_waiter(api::Pool pool) const {
+  if (pool == api::Pool::answers) return subject_.replica().calls().scheduler.has_deferred();
+  return std::ranges::any_of(subject_.member->gateway().clients(),
+                             [](const auto& client) { return client.second->waits_for_room(); });
+}
+
 void EvictionOracle::check_survivors() {
   const api::MemoryBudget& budget = subject_.member->gateway().budget();
   const Duration margin = eviction_look * 4;
   for (const api::Pool pool : api::transit_pools) {
     std::optional<Instant>& since = short_since_[pool];
-    since = budget.bytes(pool) > budget.level(pool).size / 4 * 3 ? std::optional(since.value_or(now_)) : std::nullopt;
-    if (!since || now_ < *since + time_of(&Limits::client_stall_ms) + margin) continue;
+    const bool is_short = budget.bytes(pool) > budget.level(pool).size / 4 * 3;
+    since = is_short && has_waiter(pool) ? std::optional(since.value_or(now_)) : std::nullopt;
+    if (!since || now_ < *since + margin) continue;
     std::uint64_t bytes = 0;
     for (const auto& [number, holder] : holders_) bytes += stalled_bytes(holder, pool, margin);
     if (bytes > budget.level(pool).size / 4)

@@ -51,6 +51,8 @@ class EvictionOracle {
   /// Whether this pool was so full that an eviction can have served another call.
   bool was_needed(api::Pool pool) const;
   void check_victim(const Holder& victim);
+  /// Whether a large call has not begun for lack of room.
+  bool has_waiter(api::Pool pool) const;
   void check_survivors();
   void update(Holder& holder, api::ClientConnection& connection) const;
   Duration time_of(Limit limit) const;
