@@ -503,6 +503,19 @@ TEST_CASE("a slow reader is not closed while no call waits, although its pool is
   }
 }
 
+TEST_CASE("a stalled client keeps a full pool until a call needs it, also one that is refused") {
+  SmallMember member;
+  member.add_reader(0, budget_bytes);
+  member.loop.advance(stall * 5);
+  REQUIRE(member.causes().empty());
+  const std::string ask = "GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n";
+  CHECK(member.exchange(member.connect_to(member.gateway.pages()), ask).starts_with("HTTP/1.1 200"));
+  FakeSocket& scraper = member.connect();
+  CHECK(member.exchange(scraper, ask).starts_with("HTTP/1.1 503"));
+  member.loop.advance(two_looks);
+  CHECK(member.exchange(scraper, ask).starts_with("HTTP/1.1 200"));
+}
+
 TEST_CASE("when memory runs out, the largest holder is closed at once, and connections are refused") {
   SmallMember member;
   member.facts.limits.memory_bytes_max = memory_bytes_min;

@@ -276,7 +276,7 @@ TEST_CASE("another program's bbolt file, and a history with a gap, are refused")
 
 TEST_CASE("a key whose lease is missing is kept, with a note") {
   const Database database = load_changes({change(2, "a", 5)}).value();
-  CHECK(database.state.applier->lessor().keys(LeaseId(5)).value() == std::vector<std::string>{"a"});
+  CHECK(database.state.applier->lessor().keys(LeaseId(5)).value() == std::vector<BytesView>{"a"});
   CHECK(database.notes.size() == 1);
 }
 

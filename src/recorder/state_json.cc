@@ -89,7 +89,10 @@ std::string state_json(const Replica& replica) {
   });
   const lease::Lessor& lessor = replica.applier().lessor();
   std::map<LeaseId, std::vector<std::string>> leased_keys;
-  for (const LeaseId id : lessor.list()) leased_keys[id] = lessor.keys(id).value();
+  for (const LeaseId id : lessor.list()) {
+    const std::vector<BytesView> attached = lessor.keys(id).value();
+    leased_keys[id].assign(attached.begin(), attached.end());
+  }
   StateJson json(replica.store().values());
   json("config, replica, keys, leased_keys", replica.config(), replica, keys, leased_keys);
   return json.take();

@@ -127,7 +127,7 @@ TEST_CASE("a client that takes no responses gets only so many pages, and its ref
   client.send();
   client.member.checks_counts = false;
   Account others(client.member.gateway.budget(), 99, "");
-  others.add(Pool::answers, 200'000);
+  others.add(Pool::answers, 170'000);
   client.member.gateway.clients().at(1)->account().add(Pool::answers, light_bytes);
   std::uint64_t begun = 0;
   for (int stream = 1; stream < 80; stream += 2) begun += client.send(client.head(stream, "GET", "/metrics")).size();

@@ -87,6 +87,7 @@ void HttpExchange::begin(HttpRequest request, Instant now, bool is_open) {
   // On etcd such a port has only health and metrics, so operators leave it unguarded.
   if (context_.admission == Admission::http && !options.serves_json) return respond(no_data_here(is_accounting));
   if (const auto refusal = refuse_page(request, options, context_.is_encrypted)) return respond(*refusal);
+  if ((is_console || is_accounting) && refuses_page()) return;
   if (is_console) return respond(console_response(request));
   if (is_accounting) return call_accounting(request);
   is_json ? call_json(request, now, is_open) : call_keys(request, now);
@@ -133,9 +134,21 @@ void HttpExchange::answer_page(const HttpRequest& request) {
   if (request.method != "GET" && request.method != "HEAD") return respond(method_not_allowed());
   if (check_) return continue_check();
   if (path == "/version") return respond(version_response(facts.versions()));
+  // Connections for metrics are few, and their pages are needed most when memory is short.
+  if (is_client_port && refuses_page()) return;
   if (path == "/debug/vars") return respond({200, json_text, facts.debug_variables()});
   respond(metrics_response(facts.metrics()));
   ++context_.counts.metrics;
+}
+
+bool HttpExchange::refuses_page() {
+  Account& account = context_.account;
+  if (account.budget().level(Pool::answers).room() > 0) return false;
+  account.on_refused(Pool::answers);
+  const Limit limit = account.budget().limit(Pool::answers);
+  account.report(limit, "a page is refused");
+  respond({503, plain_text, "metastore: unread responses fill the memory (" + flag_of(limit) + ")\n"});
+  return true;
 }
 
 void HttpExchange::respond(HttpResponse response) {

@@ -79,6 +79,8 @@ class HttpExchange final : public port::CallSink {
   void call_json(HttpRequest& request, Instant now, bool is_open);
   void call_keys(const HttpRequest& request, Instant now);
   void call(HttpCall::Format format, const HttpRequest& request, Instant now);
+  /// A page is built whole, and only while its pool has room.
+  bool refuses_page();
   void respond(HttpResponse response);
   /// Sends the health check's next probe, or its result.
   void continue_check();

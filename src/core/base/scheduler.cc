@@ -49,14 +49,19 @@ void Scheduler::ask(Cursor& cursor, Grant grant) {
   if (cursor.undrained_bytes <= credit_step_bytes(limits_)) drained_.emplace(cursor.connection, cursor.ticket);
 }
 
+std::uint64_t Scheduler::room_to_begin(std::uint64_t whole_bytes) const {
+  const PoolLevel pool = level();
+  // An answer may exceed an operator's small limit, and a busy pool is never empty.
+  return std::max(pool.size - pool.mark() + 1, std::min(std::max(whole_bytes, deferred_bytes_), pool.mark()));
+}
+
 Demand Scheduler::demand(bool has_lagging) const {
   const auto has_drained = [this](std::uint64_t connection) {
     const auto first = drained_.lower_bound({connection, 0});
     return first != drained_.end() && first->first == connection;
   };
   const std::uint64_t to_go_on = (has_lagging || !drained_.empty()) && !has_room() ? 1 : 0;
-  return {has_deferred() ? level().size - level().mark() + 1 : to_go_on,
-          !drained_.empty() && std::ranges::any_of(full_, has_drained)};
+  return {has_deferred() ? room_to_begin() : to_go_on, !drained_.empty() && std::ranges::any_of(full_, has_drained)};
 }
 
 void Scheduler::withdraw(const Cursor& cursor) {
@@ -67,6 +72,7 @@ void Scheduler::withdraw(const Cursor& cursor) {
   if (first != queue_.end() && first->first.first == connection && first->second.is_first) return;
   // The answer for which the connection was deferred has ended.
   deferred_.remove(connection);
+  deferred_bytes_ = 0;
   round_.push_back(connection);
 }
 
@@ -81,7 +87,8 @@ void Scheduler::charge(std::uint64_t connection, std::uint64_t work_bytes) {
 std::optional<Grant> Scheduler::next() {
   // New answers may have used up the step. The queue moves all the same.
   while (has_more() && (!has_granted_ || work_bytes_ + grant_bytes() <= limits_.range_bytes_a_step)) {
-    if (has_deferred() && !level().is_short()) {
+    if (has_deferred() && !is_short()) {
+      deferred_bytes_ = 0;
       round_.push_front(deferred_.take());
       deferrals_.has_admitted = true;
     }
@@ -92,7 +99,8 @@ std::optional<Grant> Scheduler::next() {
     } else if (std::uint64_t& spent = spent_[connection]; spent >= grant_bytes()) {
       spent -= grant_bytes();
       round_.push_back(connection);
-    } else if (first->second.is_first && level().is_short()) {
+    } else if (first->second.is_first && is_short(first->second.whole_bytes)) {
+      deferred_bytes_ = std::max(deferred_bytes_, first->second.whole_bytes);
       deferred_.add(connection);
       deferrals_.added.push_back(connection);
     } else {
@@ -115,6 +123,7 @@ std::vector<RequestId> Scheduler::end_deferrals() {
     if (grant.is_first && deferred_.contains(place.first)) waiting.push_back(grant.id);
   }
   while (has_deferred()) round_.push_back(deferred_.take());
+  deferred_bytes_ = 0;
   return waiting;
 }
 

@@ -43,11 +43,12 @@ struct Cursor {
 };
 
 struct Grant {
-  enum class Of : std::uint8_t { answer, watch, backup, hash };
+  enum class Of : std::uint8_t { answer, watch, backup, hash, whole_read };
   Of of = Of::answer;
   RequestId id;
-  bool is_first = false;  ///< Its answer has not begun, and may have more than one piece.
-  METASTORE_FIELDS(of, id, is_first);
+  bool is_first = false;          ///< Its answer has not begun, and may have more than one piece.
+  std::uint64_t whole_bytes = 0;  ///< Of an answer that is built at once. It needs room for all of them.
+  METASTORE_FIELDS(of, id, is_first, whole_bytes);
 };
 
 class Scheduler {
@@ -65,7 +66,7 @@ class Scheduler {
     return std::clamp(level().window(), grant_bytes(), limits_.stream_credit_bytes);
   }
   /// For an answer that has not begun.
-  bool has_credit(std::uint64_t connection) const { return !level().is_short() && may_take_turns(connection); }
+  bool has_credit(std::uint64_t connection) const { return !is_short() && may_take_turns(connection); }
   /// For an answer that has begun.
   bool has_credit(const Cursor& cursor) const {
     return cursor.undrained_bytes < window_bytes() && has_room() && may_take_turns(cursor.connection);
@@ -74,7 +75,7 @@ class Scheduler {
   /// Promises do not count here. Their fetches may wait for the values that a begun answer holds, so it must go on.
   bool has_room() const { return memory_.charged(Use::answers) + made_bytes_ < memory_.budget(Use::answers); }
 
-  bool is_short_of_memory() const { return level().is_short() || !full_.empty(); }
+  bool is_short_of_memory() const { return is_short() || !full_.empty(); }
   bool has_deferred() const { return !deferred_.empty(); }
   /// `has_lagging`: watchers lack events, and their streams can take them.
   Demand demand(bool has_lagging) const;
@@ -92,6 +93,11 @@ class Scheduler {
     cursor.undrained_bytes += bytes;
     made_bytes_ += bytes - shared_bytes;
   }
+  /// A whole answer is made. Its bytes are the step's work too.
+  void on_made(std::uint64_t connection, std::uint64_t bytes) {
+    made_bytes_ += bytes;
+    charge(connection, bytes);
+  }
   /// An answer that has not begun waits for values of this size from the disk. They count at once. Otherwise all
   /// deferred answers would fetch their values for the room of one.
   void promise(Cursor& cursor, std::uint64_t bytes) {
@@ -105,7 +111,7 @@ class Scheduler {
 
   /// The next grant of this step. None ends the step.
   std::optional<Grant> next();
-  bool has_more() const { return (!round_.empty() && has_room()) || (has_deferred() && !level().is_short()); }
+  bool has_more() const { return (!round_.empty() && has_room()) || (has_deferred() && !is_short()); }
 
   /// What has happened to the deferred connections.
   struct Deferrals {
@@ -121,6 +127,9 @@ class Scheduler {
   PoolLevel level() const {
     return {memory_.budget(Use::answers), memory_.charged(Use::answers) + made_bytes_ + promised_bytes_};
   }
+  /// The room that an answer needs to begin. New ones leave what a deferred one waits for.
+  std::uint64_t room_to_begin(std::uint64_t whole_bytes = 0) const;
+  bool is_short(std::uint64_t whole_bytes = 0) const { return level().room() < room_to_begin(whole_bytes); }
   bool may_take_turns(std::uint64_t connection) const {
     return !full_.contains(connection) && !deferred_.contains(connection);
   }
@@ -129,7 +138,7 @@ class Scheduler {
   const Limits& limits_;
   const Memory& memory_;
   absl::btree_map<std::pair<std::uint64_t, std::uint64_t>, Grant> queue_;  ///< By connection and ticket.
-  absl::btree_set<std::pair<std::uint64_t, std::uint64_t>> drained_;      ///< Those of them whose clients wait.
+  absl::btree_set<std::pair<std::uint64_t, std::uint64_t>> drained_;       ///< Those of them whose clients wait.
   std::uint64_t last_ticket_ = 0;
   std::deque<std::uint64_t> round_;
   WaitQueue deferred_;
@@ -137,6 +146,7 @@ class Scheduler {
   absl::btree_map<std::uint64_t, std::uint64_t> spent_;
   absl::btree_set<std::uint64_t> full_;
   std::uint64_t promised_bytes_ = 0;
+  std::uint64_t deferred_bytes_ = 0;  ///< The largest whole answer that was deferred since one got its turn.
   // Of this step. The host reports what was made before the next one.
   std::uint64_t made_bytes_ = 0;
   std::uint64_t work_bytes_ = 0;
@@ -144,7 +154,7 @@ class Scheduler {
   Deferrals deferrals_;
   // Empty whenever a replica can be saved: deferrals_.
   METASTORE_FIELDS(queue_, last_ticket_, round_, spent_, full_, made_bytes_, work_bytes_, has_granted_, deferred_,
-                   promised_bytes_, drained_);
+                   promised_bytes_, drained_, deferred_bytes_);
 };
 
 }  // namespace metastore

@@ -7,7 +7,9 @@
 #include "core/kv/auth_service.h"
 #include "core/kv/authorization.h"
 #include "core/kv/cost.h"
+#include "core/kv/message.h"
 #include "core/kv/selection.h"
+#include "core/proto/field_numbers.h"
 
 namespace metastore::kv {
 namespace {
@@ -53,6 +55,19 @@ Result<Bytes> Applier::read(const Request& request, const Header& header, Instan
     return encode(header, LeaseLeasesResponse{store_.current_revision(), lessor_.list()});
   }
   return auth_response(accounts_, get_as<AuthRequest>(request.body()), header, store_.current_revision());
+}
+
+std::uint64_t Applier::listed_bytes(const Request& request) const {
+  // The tags and the lengths, and an id of ten bytes.
+  constexpr std::uint64_t lease_status_bytes = 13;
+  if (holds_alternative<LeaseLeasesRequest>(request.body())) return lessor_.size() * lease_status_bytes;
+  if (const auto* asked = get_if<AuthRequest>(&request.body())) return listed_auth_bytes(accounts_, *asked);
+  const auto* asked = get_if<LeaseTimeToLiveRequest>(&request.body());
+  if (asked == nullptr || !asked->keys || !lessor_.exists(LeaseId(asked->id))) return 0;
+  const std::vector<BytesView> keys = lessor_.keys(LeaseId(asked->id)).value();
+  MessageSizer out;
+  for (const BytesView key : keys) out.part(proto::LeaseTimeToLiveResponse::keys, key);
+  return out.size();
 }
 
 std::vector<mvcc::Record> Applier::values_to_read(const Request& request) const {

@@ -71,7 +71,9 @@ class Applier {
   /// Requires: the request is a range of one key, or a read of leases, users or roles. It is authorized.
   /// Errors: future_revision, compacted; leader_changed for a time to live if this member is not the leader.
   Result<Bytes> read(const Request& request, const Header& header, Instant now);
-  /// The same for any range and for a read-only txn.   Errors: future_revision, compacted.
+  /// At most the size of the list in that response: of leases, a lease's keys, users, roles or permissions.
+  std::uint64_t listed_bytes(const Request& request) const;
+  /// As read(), for any range and for a read-only txn.   Errors: future_revision, compacted.
   Result<Answer> list(const Request& request, const Header& header);
   /// The puts that a put or a txn would execute now. They view the request.
   std::vector<PutRequest> puts_of(const Request& request);

@@ -31,6 +31,26 @@ std::vector<LogField> logged_fields(const AuthRequest& request) {
   return fields;
 }
 
+template <typename Out>
+void write_auth_fields(Out& out, const auth::Accounts& accounts, const AuthRequest& request) {
+  const auth::User* user = accounts.find_user(request.user);
+  const auth::Role* role = accounts.find_role(request.role);
+  if (request.method == Method::auth_status) {
+    out.varint(proto::AuthStatusResponse::enabled, accounts.is_enabled());
+    out.varint(proto::AuthStatusResponse::authRevision, accounts.revision());
+  } else if (request.method == Method::user_get && user != nullptr) {
+    for (const std::string& name : user->roles) out.part(proto::AuthUserGetResponse::roles, name);
+  } else if (request.method == Method::user_list) {
+    for (const auto& named : accounts.users()) out.part(proto::AuthUserListResponse::users, named.first);
+  } else if (request.method == Method::role_get && role != nullptr) {
+    const std::vector<auth::Permission> everything = {{auth::Access::read_write, "", std::string(auth::no_end)}};
+    for (const auth::Permission& permission : request.role == auth::root ? everything : role->permissions())
+      out.part(proto::AuthRoleGetResponse::perm, encode_permission(permission).view());
+  } else if (request.method == Method::role_list) {
+    for (const auto& named : accounts.roles()) out.part(proto::AuthRoleListResponse::roles, named.first);
+  }
+}
+
 }  // namespace
 
 Result<LogLine> apply_auth(auth::Accounts& accounts, auth::Tokens& tokens, const AuthRequest& request, Instant now) {
@@ -86,36 +106,20 @@ Result<LogLine> apply_auth(auth::Accounts& accounts, auth::Tokens& tokens, const
 
 Result<Bytes> auth_response(const auth::Accounts& accounts, const AuthRequest& request, const Header& header,
                             Revision revision) {
-  const auth::User* user = accounts.find_user(request.user);
-  const auth::Role* role = accounts.find_role(request.role);
-  if (request.method == Method::user_get && user == nullptr) return ErrorCode::user_not_found;
-  if (request.method == Method::role_get && role == nullptr) return ErrorCode::role_not_found;
-  const std::vector<auth::Permission> everything = {{auth::Access::read_write, "", std::string(auth::no_end)}};
+  if (request.method == Method::user_get && accounts.find_user(request.user) == nullptr)
+    return ErrorCode::user_not_found;
+  if (request.method == Method::role_get && accounts.find_role(request.role) == nullptr)
+    return ErrorCode::role_not_found;
   return build_message([&](auto& out) {
     write_header(out, header, revision);
-    switch (request.method) {
-      case Method::auth_status:
-        out.varint(proto::AuthStatusResponse::enabled, accounts.is_enabled());
-        out.varint(proto::AuthStatusResponse::authRevision, accounts.revision());
-        break;
-      case Method::user_get:
-        for (const std::string& name : user->roles) out.part(proto::AuthUserGetResponse::roles, name);
-        break;
-      case Method::user_list:
-        for (const auto& named : accounts.users()) out.part(proto::AuthUserListResponse::users, named.first);
-        break;
-      case Method::role_get:
-        for (const auth::Permission& permission : request.role == auth::root ? everything : role->permissions()) {
-          out.part(proto::AuthRoleGetResponse::perm, encode_permission(permission).view());
-        }
-        break;
-      case Method::role_list:
-        for (const auto& named : accounts.roles()) out.part(proto::AuthRoleListResponse::roles, named.first);
-        break;
-      default:
-        break;
-    }
+    write_auth_fields(out, accounts, request);
   });
+}
+
+std::uint64_t listed_auth_bytes(const auth::Accounts& accounts, const AuthRequest& request) {
+  MessageSizer out;
+  write_auth_fields(out, accounts, request);
+  return out.size();
 }
 
 }  // namespace metastore::kv

@@ -17,6 +17,8 @@ Result<LogLine> apply_auth(auth::Accounts& accounts, auth::Tokens& tokens, const
 /// The response to a read, or to a change that was applied.
 Result<Bytes> auth_response(const auth::Accounts& accounts, const AuthRequest& request, const Header& header,
                             Revision revision);
+/// Its size without the header.
+std::uint64_t listed_auth_bytes(const auth::Accounts& accounts, const AuthRequest& request);
 
 }  // namespace metastore::kv
 

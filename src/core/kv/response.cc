@@ -75,7 +75,7 @@ Bytes encode(const Header& header, const LeaseTimeToLiveResponse& response) {
     out.varint(proto::LeaseTimeToLiveResponse::ID, response.id);
     out.varint(proto::LeaseTimeToLiveResponse::TTL, response.remaining_seconds);
     out.varint(proto::LeaseTimeToLiveResponse::grantedTTL, response.granted_seconds);
-    for (const std::string& key : response.keys) out.part(proto::LeaseTimeToLiveResponse::keys, key);
+    for (const BytesView key : response.keys) out.part(proto::LeaseTimeToLiveResponse::keys, key);
   });
 }
 

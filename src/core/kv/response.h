@@ -98,7 +98,7 @@ struct LeaseTimeToLiveResponse {
   LeaseId id;
   std::int64_t remaining_seconds = 0;  ///< -1: there is no such lease.
   std::int64_t granted_seconds = 0;
-  std::vector<std::string> keys;
+  std::vector<BytesView> keys;
 };
 
 struct LeaseLeasesResponse {

@@ -95,10 +95,10 @@ void Lessor::detach(LeaseId id, BytesView key) {
   found->second->keys.erase(place);
 }
 
-Result<std::vector<std::string>> Lessor::keys(LeaseId id) const {
+Result<std::vector<BytesView>> Lessor::keys(LeaseId id) const {
   const auto found = leases_.find(id);
   if (found == leases_.end()) return ErrorCode::lease_not_found;
-  return std::vector<std::string>(found->second->keys.begin(), found->second->keys.end());
+  return std::vector<BytesView>(found->second->keys.begin(), found->second->keys.end());
 }
 
 std::optional<BytesView> Lessor::first_key(LeaseId id, BytesView from) const {

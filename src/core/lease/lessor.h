@@ -119,8 +119,8 @@ class Lessor {
   std::size_t size() const { return leases_.size(); }
   const Counts& counts() const { return counts_; }
   void continue_figures(const Lessor& former) { counts_ = former.counts_; }
-  /// Errors: lease_not_found.
-  Result<std::vector<std::string>> keys(LeaseId id) const;
+  /// They are valid until the lease changes.   Errors: lease_not_found.
+  Result<std::vector<BytesView>> keys(LeaseId id) const;
   /// The first attached key that is not less than `from`, if the lease exists and has one.
   std::optional<BytesView> first_key(LeaseId id, BytesView from) const;
 

@@ -17,49 +17,82 @@ void ReadServer::run(Instant now, Effects& effects) {
     const kv::Request& request = calls_.reads.ready()[number].request;
     return kv::has_keys(request.method()) ? kv::first_key(request.method(), request.message()) : BytesView();
   };
-  const auto is_of_client = [this](const Read& read) {
+  for (std::size_t warmed = 0; calls_.reads.has_ready() && bytes_left > 0; --warmed) {
+    if (warmed == 0) warmed = state_.store().warm(calls_.reads.ready().size(), key_at);
+    bytes_left = left_of(bytes_left, take(now, calls_.reads.take_next(), false, effects));
+  }
+  reads_are_behind_ = calls_.reads.has_ready();
+}
+
+void ReadServer::produce(Instant now, RequestId id, Effects& effects) {
+  Read read = calls_.whole_reads.take(id);
+  const std::uint64_t connection = read.caller.connection;
+  calls_.scheduler.on_made(connection, take(now, std::move(read), true, effects));
+}
+
+std::uint64_t ReadServer::take(Instant now, Read&& read, bool is_granted, Effects& effects) {
+  const auto is_of_client = [&] {
     const std::optional<RequestId> id = calls_.waiting.find(read.key);
     return id.has_value() && !LeaderCalls::is_from_peer(*id);
   };
-  for (std::size_t warmed = 0; calls_.reads.has_ready() && bytes_left > 0; --warmed) {
-    if (warmed == 0) warmed = state_.store().warm(calls_.reads.ready().size(), key_at);
-    Read read = calls_.reads.take_next();
-    const ReplyCost cost(effects, *state_.applier);
-    const kv::Method method = read.request.method();
-    state_.holds.release({mvcc::Holder::Kind::read, read.key});
-    if (state_.applier->is_half_applied() &&
-        (method == kv::Method::lease_time_to_live || method == kv::Method::lease_leases)) {
-      // Defer the read to another round, because a lease's keys would expose the half-applied entry.
-      calls_.reads.gather(std::move(read));
-    } else if (parts_.quotas.holds(read.key)) {
-      decide_write(now, read, effects);
-    } else if (!state_.has_store && read.caller.kind != auth::Caller::Kind::member) {
-      calls_.answer(read.key, ErrorCode::stopped, effects);
-    } else if (const auto refusal = state_.refusal_for_difference(read.request, read.caller)) {
-      calls_.answer(read.key, *refusal, effects);
-    } else if (const auto denial = state_.denial(now, read.caller, read.request.body())) {
-      calls_.answer(read.key, *denial, effects);
-    } else if (!read.leaders_answer.empty()) {
-      calls_.answer(read.key, parts_.leader_calls.with_keys(read), effects);
-    } else if (method == kv::Method::lease_time_to_live && !state_.is_leader() && is_of_client(read)) {
-      // This member has lost leadership since the call came, so the new leader must answer.
-      parts_.leader_calls.ask({read.key, method, Bytes::copy_of(read.request.message()), read.caller});
-    } else if (method == kv::Method::authenticate && calls_.waiting.contains(read.key)) {
-      parts_.logins.begin(read.key, get_as<kv::AuthRequest>(read.request.body()).user, effects);
-    } else if (awaits_values(read, effects)) {
-      // It is served again when they have come.
-    } else if (const auto asker = calls_.waiting.take_asker(read.key)) {
-      if (kv::has_keys(method)) calls_.watches.on_read(read.caller.connection);
-      if (is_large_get(read)) {
-        list(read.request, *asker, effects);
-        bytes_left -= std::min<std::uint64_t>(bytes_left, 256);
-        continue;
-      }
-      serve(now, read.request, *asker, effects);
+  const ReplyCost cost(effects, *state_.applier);
+  const kv::Method method = read.request.method();
+  state_.holds.release({mvcc::Holder::Kind::read, read.key});
+  if (state_.applier->is_half_applied() &&
+      (method == kv::Method::lease_time_to_live || method == kv::Method::lease_leases)) {
+    // Defer the read to another round, because a lease's keys would expose the half-applied entry.
+    calls_.reads.gather(std::move(read));
+  } else if (parts_.quotas.holds(read.key)) {
+    decide_write(now, read, effects);
+  } else if (!state_.has_store && read.caller.kind != auth::Caller::Kind::member) {
+    calls_.answer(read.key, ErrorCode::stopped, effects);
+  } else if (const auto refusal = state_.refusal_for_difference(read.request, read.caller)) {
+    calls_.answer(read.key, *refusal, effects);
+  } else if (const auto denial = state_.denial(now, read.caller, read.request.body())) {
+    calls_.answer(read.key, *denial, effects);
+  } else if (method == kv::Method::lease_time_to_live && read.leaders_answer.empty() && !state_.is_leader() &&
+             is_of_client()) {
+    // This member has lost leadership since the call came, so the new leader must answer.
+    parts_.leader_calls.ask({read.key, method, Bytes::copy_of(read.request.message()), read.caller});
+  } else if (const std::uint64_t bytes = is_granted || kv::has_keys(method) ? 0 : bytes_to_grant(read); bytes > 0) {
+    await_grant(std::move(read), bytes, effects);
+    return bytes;
+  } else if (!read.leaders_answer.empty()) {
+    calls_.answer(read.key, parts_.leader_calls.with_keys(read), effects);
+  } else if (method == kv::Method::authenticate && calls_.waiting.contains(read.key)) {
+    parts_.logins.begin(read.key, get_as<kv::AuthRequest>(read.request.body()).user, effects);
+  } else if (awaits_values(read, effects)) {
+    // It is served again when they have come.
+  } else if (const auto asker = calls_.waiting.take_asker(read.key)) {
+    if (kv::has_keys(method)) calls_.watches.on_read(read.caller.connection);
+    if (is_large_get(read)) {
+      list(read.request, *asker, effects);
+      return 256;
     }
-    bytes_left -= std::min(bytes_left, cost.bytes());
+    serve(now, read.request, *asker, effects);
   }
-  reads_are_behind_ = calls_.reads.has_ready();
+  return cost.bytes();
+}
+
+std::uint64_t ReadServer::bytes_to_grant(const Read& read) const {
+  const std::optional<RequestId> id = calls_.waiting.find(read.key);
+  if (!id.has_value()) return 0;
+  const std::uint64_t bytes = state_.applier->listed_bytes(read.request);
+  // A peer's call takes no room of the clients.
+  const std::uint64_t free_bytes = LeaderCalls::is_from_peer(*id)
+                                       ? parts_.leader_calls.reply_bytes_max()
+                                       : calls_.scheduler.reply_bytes_max(read.caller.connection);
+  return bytes > free_bytes ? bytes : 0;
+}
+
+void ReadServer::await_grant(Read read, std::uint64_t bytes, Effects& effects) {
+  const RequestId id = *calls_.waiting.find(read.key);
+  // That peer then reads the keys itself.
+  if (LeaderCalls::is_from_peer(id)) return calls_.answer(read.key, ErrorCode::reply_too_large, effects);
+  if (bytes <= PoolLevel{state_.memory.share(Use::answers)}.mark())
+    return calls_.whole_reads.add(id, std::move(read), bytes);
+  calls_.waiting.take(read.key);
+  calls_.refuse_at(&Limits::memory_bytes_max, id, effects);
 }
 
 void ReadServer::decide_write(Instant now, Read& read, Effects& effects) {

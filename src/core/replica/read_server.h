@@ -15,9 +15,16 @@ class ReadServer {
   ReadServer(ReplicaState& state, Calls& calls, Parts& parts) : state_(state), calls_(calls), parts_(parts) {}
 
   void run(Instant now, Effects& effects);
+  /// A whole read has got its grant.
+  void produce(Instant now, RequestId id, Effects& effects);
   ReplicaStatus status() const;
 
  private:
+  /// Returns its work, in bytes of responses.
+  std::uint64_t take(Instant now, Read&& read, bool is_granted, Effects& effects);
+  /// Returns the size of its response if that is built whole, and needs a grant. Otherwise 0.
+  std::uint64_t bytes_to_grant(const Read& read) const;
+  void await_grant(Read read, std::uint64_t bytes, Effects& effects);
   /// For the read of a write that the prefix quotas hold.
   void decide_write(Instant now, Read& read, Effects& effects);
   /// Returns true if the read needs a missing value. It then waits for that, or is refused.

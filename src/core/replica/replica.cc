@@ -185,7 +185,7 @@ void Replica::serve_clients(Instant now, Effects& effects) {
   Calls::send(std::move(responses), effects);
   calls_.end_denied_watches(effects);
   calls_.large_answers.expire(now, effects);
-  grant(effects);
+  grant(now, effects);
   calls_.after_grants(now, store().values().lent_bytes() > 0, effects);
   parts_.leader_calls.reply_to_peers(effects);
   if (!parts_.comparison.vote().is_pending() && !parts_.initial_root.is_pending())
@@ -196,7 +196,7 @@ void Replica::serve_clients(Instant now, Effects& effects) {
   charge_memory();
 }
 
-void Replica::grant(Effects& effects) {
+void Replica::grant(Instant now, Effects& effects) {
   std::vector<watch::Response> responses;
   while (const std::optional<Grant> granted = calls_.scheduler.next()) {
     switch (granted->of) {
@@ -211,6 +211,9 @@ void Replica::grant(Effects& effects) {
         break;
       case Grant::Of::hash:
         parts_.key_hashes.produce(effects);
+        break;
+      case Grant::Of::whole_read:
+        read_server_.produce(now, granted->id, effects);
         break;
     }
   }

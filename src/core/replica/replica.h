@@ -118,7 +118,7 @@ class Replica {
   void stop_serving_keys(Effects& effects);
   void make_room_for_snapshot(Effects& effects);
   void charge_memory();
-  void grant(Effects& effects);
+  void grant(Instant now, Effects& effects);
   void on_fetched(const Fetched& event, Effects& effects);
   void take_raft_output(Effects& effects);
   Instant wake_at(Instant now) const;

@@ -367,6 +367,7 @@ void Router::refuse_late(Instant now, Effects& effects) {
   parts_.large_transactions.forget_late();
   parts_.rewrites.forget_late();
   calls_.reads.forget_late(calls_.waiting);
+  calls_.whole_reads.forget_late(calls_.waiting);
 }
 
 ErrorCode Router::explain_timeout(const Waiting::Expired& expired) const {

@@ -94,7 +94,10 @@ void Calls::after_grants(Instant now, bool has_lent, Effects& effects) {
   if (deferrals.has_admitted || !scheduler.has_deferred()) refuses_deferred_at = Instant::never();
   if (now >= refuses_deferred_at) {
     refuses_deferred_at = Instant::never();
-    for (const RequestId id : scheduler.end_deferrals()) large_answers.refuse_for_memory(id, effects);
+    // A whole read has this member's own timeout.
+    for (const RequestId id : scheduler.end_deferrals()) {
+      if (!whole_reads.contains(id)) large_answers.refuse_for_memory(id, effects);
+    }
   }
   if (scheduler.has_deferred()) refuses_deferred_at = std::min(refuses_deferred_at, now + memory_timeout);
 }

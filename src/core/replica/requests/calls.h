@@ -18,6 +18,7 @@
 #include "core/replica/requests/reads.h"
 #include "core/replica/requests/streams.h"
 #include "core/replica/requests/waiting.h"
+#include "core/replica/requests/whole_reads.h"
 #include "core/watch/hub.h"
 
 namespace metastore {
@@ -73,9 +74,10 @@ struct Calls {
   watch::Hub watches;
   KeepAlives keep_alives;
   LargeAnswers large_answers;
+  WholeReads whole_reads{scheduler};
   absl::btree_set<RequestId> canceled;
   METASTORE_FIELDS(scheduler, waiting, admissions, reads, streams, watches, keep_alives, large_answers, canceled,
-                   refuses_deferred_at);
+                   refuses_deferred_at, whole_reads);
 };
 
 }  // namespace metastore

@@ -25,6 +25,17 @@ Bytes without_keys(BytesView time_to_live) {
   return kv::build_message([&](auto& out) { out.varint(proto::LeaseTimeToLiveRequest::ID, request.id); });
 }
 
+/// It is never empty.
+Bytes only_times(BytesView time_to_live) {
+  using F = proto::LeaseTimeToLiveResponse;
+  return kv::build_message([&](auto& out) {
+    out.part(F::header, {});
+    for (kv::WireReader field(time_to_live); field.next();) {
+      if (field.tag() % 8 == 0) out.varint(field.tag() >> 3, field.u64());
+    }
+  });
+}
+
 /// A client counts the time to live of a renewal from its receipt. None if nothing remains of it.
 std::optional<Bytes> shortened(const Bytes& response, Duration waited) {
   constexpr auto field = proto::LeaseKeepAliveResponse::TTL;
@@ -106,11 +117,14 @@ void LeaderCalls::respond(const Call& call, const Bytes& response, Effects& effe
   if (call.method == kv::Method::lease_keep_alive) {
     return calls_.keep_alives.answer(*id, call.key, std::move(message));
   }
-  if (!call.leaves_keys_out) return calls_.answer(call.key, std::move(message), effects);
+  const std::uint64_t free_bytes =
+      std::max(small_answer_bytes, calls_.scheduler.reply_bytes_max(call.caller.connection));
+  if (!call.leaves_keys_out && message.size() <= free_bytes)
+    return calls_.answer(call.key, std::move(message), effects);
   calls_.reads.gather({.key = call.key,
                        .request = kv::decode(call.method, call.message, state_.config.limits).value(),
                        .caller = call.caller,
-                       .leaders_answer = std::move(message)});
+                       .leaders_answer = only_times(message.view())});
 }
 
 Bytes LeaderCalls::with_keys(const Read& read) const {
@@ -169,8 +183,6 @@ void LeaderCalls::reply(RequestId id, const Variant<Bytes, ErrorCode>& result, E
   if (const auto* error = get_if<ErrorCode>(&result)) {
     // The follower then asks again, by when another member leads.
     reply.error = *error == ErrorCode::differs ? ErrorCode::leader_changed : *error;
-  } else if (get_as<Bytes>(result).size() > state_.config.limits.peer_frame_bytes_max / 2) {
-    reply.error = ErrorCode::reply_too_large;
   } else {
     reply.ok = true;
     reply.message = get_as<Bytes>(result);

@@ -46,6 +46,10 @@ class LeaderCalls {
   std::optional<ClientRequest> accept(MemberId from, const LeaderCall& call);
   /// Whether the request was made by accept().
   static bool is_from_peer(RequestId id) { return id.value() >> 63 != 0; }
+  /// A lease's keys beyond this are left to the member that has asked, where they wait for room.
+  std::uint64_t reply_bytes_max() const {
+    return std::min(grant_bytes(state_.config.limits), state_.config.limits.peer_frame_bytes_max / 2);
+  }
   /// Takes the replies to such requests out of `effects` and sends them to the members that asked.
   void reply_to_peers(Effects& effects);
 

@@ -189,7 +189,8 @@ Ruling AccessModel::rule(const Principal& principal, const Wish& wish, const lea
     if (is_root) named.clear();
     for (const LeaseId lease : named) {
       const auto keys = leases.keys(lease);
-      for (std::size_t i = 0; keys && i < keys.value().size(); ++i) ranges.push_back({keys.value()[i], ""});
+      for (std::size_t i = 0; keys && i < keys.value().size(); ++i)
+        ranges.push_back({std::string(keys.value()[i]), ""});
     }
     return ranges;
   };
