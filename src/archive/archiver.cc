@@ -268,7 +268,7 @@ bool Archiver::is_base_due() const {
 void Archiver::read_next() {
   storage::Upkeep& upkeep = ports_.checkpointer.upkeep();
   const std::uint64_t freed_bytes = replica_.store().freed_bytes();
-  if (upkeep.holds_erases() && freed_bytes - freed_before_base_ > replica_.config().limits.pinned_bytes_max)
+  if (upkeep.holds_erases() && replica_.pin_bounds().exceeded_in_engine(Yields::last, freed_bytes - freed_before_base_))
     upkeep.release();
   if (reading_.is_busy || slice_ || writing_.slice || ports_.loop.now() < reads_at_) return;
   if (reading_.base && !upkeep.holds_erases()) {

@@ -92,8 +92,16 @@ void Checkpointer::Staging::done() {
 
 void Checkpointer::run() {
   if (jobs_.worker_has_failed) return;
-  status_ = jobs_.engine->write(*checkpoint_);
+  status_ = write_and_measure();
   jobs_.worker_has_failed = !status_;
+}
+
+port::StorageStatus Checkpointer::write_and_measure() {
+  if (const port::StorageStatus written = jobs_.engine->write(*checkpoint_); !written) return written;
+  const port::StorageResult<std::uint64_t> room = jobs_.engine->room_bytes();
+  if (!room) return room.error();
+  room_bytes_ = std::min(room.value(), ample_disk_bytes);
+  return Done{};
 }
 
 void Checkpointer::done() {
@@ -101,6 +109,9 @@ void Checkpointer::done() {
   const LogIndex applied_index = checkpoint_->applied_index;
   checkpoint_.reset();
   write_nanoseconds_.record(static_cast<std::uint64_t>(jobs_.engine->write_took.nanoseconds()));
+  // Each report is an input in the trace.
+  if (std::max(room_bytes_, reported_room_bytes_) / 16 * 15 > std::min(room_bytes_, reported_room_bytes_))
+    jobs_.inbox.post(DiskMeasured{reported_room_bytes_ = room_bytes_});
   jobs_.inbox.post(CheckpointWritten{applied_index});
 }
 

@@ -61,11 +61,14 @@ class Checkpointer final : public port::CheckpointExecutor, private port::Job {
   };
 
   void run() override;
+  port::StorageStatus write_and_measure();
   void done() override;
 
   EngineJobs jobs_;
   std::optional<Checkpoint> checkpoint_;  ///< The checkpoint being written; the worker reads it.
   port::StorageStatus status_ = Done{};   ///< The result of that checkpoint.
+  std::uint64_t room_bytes_ = 0;          ///< After it.
+  std::uint64_t reported_room_bytes_ = ample_disk_bytes;
   DiskDurations write_nanoseconds_;
   Upkeep upkeep_;
   Staging staging_;

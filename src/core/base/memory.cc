@@ -19,10 +19,9 @@ std::uint64_t Memory::usable() const { return limit_bytes() - program_bytes() - 
 std::uint64_t Memory::reserve() const { return std::min(3 * mebibyte, limit_bytes() / 32) + limit_bytes() / 256; }
 
 std::uint64_t Memory::left_for(Use use) const {
-  const std::uint64_t firm = total_ - charged(Use::cache) - std::min(charged(Use::other), program_bytes());
   const bool is_of_clients = use == Use::connections || use == Use::watchers || use == Use::locks;
   const std::uint64_t yielding = is_of_clients ? charged(Use::requests) + charged(Use::answers) : 0;
-  return left_of(usable(), left_of(firm, (use == Use::cache ? 0 : charged(use)) + yielding));
+  return left_of(usable(), left_of(firm(), (use == Use::cache ? 0 : charged(use)) + yielding));
 }
 
 std::uint64_t Memory::share(Use use) const {
@@ -65,9 +64,19 @@ std::uint64_t Memory::of_clients() const {
   return charged(Use::connections) + charged(Use::watchers) + charged(Use::locks);
 }
 
-std::uint64_t Memory::excess_of_clients() const {
-  const std::uint64_t room = left_of(usable(), kept() + std::max(4 * reserve(), deletion_bytes_));
+std::uint64_t Memory::excess_beside(std::uint64_t store_bytes) const {
+  const std::uint64_t room = left_of(usable(), store_bytes + std::max(4 * reserve(), deletion_bytes_));
   return left_of(of_clients(), std::max(4 * reserve(), room));
+}
+
+std::uint64_t Memory::share_of_pins() const {
+  // Pins grow into the gaps first. Connections are refused from two thirds of the free memory on.
+  const std::uint64_t taken = left_of(firm(), unfreed_bytes_ + charged(Use::gaps)) + of_clients() / 2;
+  return std::max(reserve(), left_of(kept_max(), taken) / 4);
+}
+
+bool Memory::is_tight() const {
+  return is_full(kept_max() / 10) || excess_beside(kept() + left_of(2 * reserve(), charged(Use::gaps))) > 0;
 }
 
 std::uint64_t memory_needed_for(std::uint64_t kept_bytes, std::uint64_t deletion_bytes) {

@@ -64,7 +64,7 @@ struct PoolLevel {
 
 /// What the replica's calls and events wait for, although their own clients have taken all that they got.
 struct Demand {
-  std::uint64_t room_bytes = 0;     ///< The pool of responses must have so much room.
+  std::uint64_t room_bytes = 0;      ///< The pool of responses must have so much room.
   bool has_full_connection = false;  ///< Another one waits for the other streams of its connection.
 };
 
@@ -84,6 +84,9 @@ class Memory {
 
   /// What a delete of all keys would add. It stays free.
   void reserve_for_deletion(std::uint64_t bytes) { deletion_bytes_ = bytes; }
+
+  /// So much of the store is compacted, and not freed yet. Readers may have pinned it.
+  void set_unfreed(std::uint64_t bytes) { unfreed_bytes_ = bytes; }
 
   /// Limits::memory_bytes_max, or the last limit that the host has reported.
   std::uint64_t limit_bytes() const { return resized_bytes_ != 0 ? resized_bytes_ : limits_.memory_bytes_max; }
@@ -120,12 +123,20 @@ class Memory {
 
   /// What clients hold for as long as they stay: connections, watchers and locks.
   std::uint64_t of_clients() const;
-  /// How much of that must go, because the store has grown or the limit has fallen since they came.
-  std::uint64_t excess_of_clients() const;
+  /// How much of that must go, because the store has grown or the limit has fallen since they came. Pins go first.
+  std::uint64_t excess_of_clients() const { return excess_beside(left_of(kept(), unfreed_bytes_)); }
+
+  /// A quarter of what the store and new clients can spare; at least the reserve.
+  std::uint64_t share_of_pins() const;
+  /// Whether a little more in the store would raise the alarm, or close clients. New ones are refused earlier.
+  bool is_tight() const;
 
  private:
+  /// All uses without the cache.
+  std::uint64_t firm() const { return total_ - charged(Use::cache) - std::min(charged(Use::other), program_bytes()); }
   /// What the other uses leave, without the cache.
   std::uint64_t left_for(Use use) const;
+  std::uint64_t excess_beside(std::uint64_t store_bytes) const;
   Limit own_limit(Use use) const;
 
   const Limits& limits_;
@@ -133,7 +144,8 @@ class Memory {
   std::uint64_t total_ = 0;
   std::uint64_t deletion_bytes_ = 0;
   std::uint64_t resized_bytes_ = 0;
-  METASTORE_FIELDS(charged_, total_, deletion_bytes_, resized_bytes_);
+  std::uint64_t unfreed_bytes_ = 0;
+  METASTORE_FIELDS(charged_, total_, deletion_bytes_, resized_bytes_, unfreed_bytes_);
 };
 
 /// The smallest limit under which a member can keep so much.

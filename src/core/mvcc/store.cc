@@ -17,6 +17,10 @@ std::uint64_t resident_bytes(std::uint64_t key_bytes, std::uint64_t message_byte
   return bytes + (bytes > 8'192 ? bytes / 4 : bytes > 1'024 ? bytes / 8 : 0);
 }
 
+std::uint64_t resident_bytes(Record record) {
+  return resident_bytes(record.key().size(), record.size(), record.is_large(), record.lease() != LeaseId());
+}
+
 std::uint64_t deletion_bytes(std::uint64_t keys, std::uint64_t key_bytes) {
   // The tombstone and its row each have the key. The allocator rounds long keys up. For short keys, the lists of
   // the changes weigh more than that.
@@ -91,8 +95,11 @@ bool Store::compact_some(std::size_t budget, Revision pinned) {
   if (const Revision target = std::min(compacted_, pinned); std::exchange(freeing_, target) != target) swept_ = 0;
   for (; swept_ < history_.size(); --budget) {
     Record record = history_[swept_].record;
-    if (record.mod_revision() > freeing_) return true;
-    if (budget == 0) return false;
+    if (record.mod_revision() > freeing_) break;
+    if (budget == 0) {
+      released_memory_.on_freed(record.mod_revision().previous());
+      return false;
+    }
     const Record previous = record.previous();
     if (previous && previous.mod_revision() < freeing_) {
       record.forget_previous();
@@ -105,6 +112,7 @@ bool Store::compact_some(std::size_t budget, Revision pinned) {
       if (record.tombstone()) erase_tombstone(record);
     }
   }
+  released_memory_.on_freed(freeing_);
   return true;
 }
 
@@ -189,8 +197,7 @@ Record Store::allocate(RecordFields fields, Record previous) {
 }
 
 void Store::free(Record record) {
-  records_bytes_ -=
-      mvcc::resident_bytes(record.key().size(), record.size(), record.is_large(), record.lease() != LeaseId());
+  records_bytes_ -= mvcc::resident_bytes(record);
   if (record.is_large()) values_.erase(record);
   arena_.free(record.data(), record.allocation_size());
 }
@@ -219,6 +226,7 @@ void Store::discard() {
   };
   take_changes([](Record) {}, [](RevisionPair) {});
   renew(history_);
+  renew(released_memory_);
   renew(index_);
   renew(values_, values_.residence());
   renew(arena_);

@@ -30,6 +30,7 @@
 #include "core/mvcc/key_index.h"
 #include "core/mvcc/key_range.h"
 #include "core/mvcc/record.h"
+#include "core/mvcc/released_memory.h"
 #include "core/mvcc/revision.h"
 #include "core/mvcc/values.h"
 
@@ -45,6 +46,7 @@ struct MemoryUse {
 
 /// What a record counts in Store::resident_bytes(), and what its key counts there.
 std::uint64_t resident_bytes(std::uint64_t key_bytes, std::uint64_t message_bytes, bool is_large, bool has_lease);
+std::uint64_t resident_bytes(Record record);
 inline constexpr std::uint64_t index_bytes_a_key = 48;
 /// What a delete of these keys adds: their tombstones, and the rows of those until the checkpoint is written.
 std::uint64_t deletion_bytes(std::uint64_t keys, std::uint64_t key_bytes);
@@ -196,6 +198,9 @@ class Store {
   std::uint64_t unfreed_bytes() const { return released_bytes_ - freed_bytes_; }
   /// The oldest revision whose readers keep no more than `bytes` from being freed.
   Revision oldest_within(std::uint64_t bytes) const;
+  /// The same two for about what those records count in resident_bytes().
+  std::uint64_t unfreed_memory() const { return unfreed_bytes() == 0 ? 0 : released_memory_.unfreed(compacted_); }
+  Revision oldest_within_memory(std::uint64_t bytes) const { return released_memory_.oldest_within(compacted_, bytes); }
 
   /// The changes since the last call, for a checkpoint. Calls `put(Record)` for each record that was written and still
   /// exists, in revision order, then `erase(RevisionPair)` for each record that an earlier call put and that was freed
@@ -300,6 +305,7 @@ class Store {
   std::uint64_t freed_bytes_ = 0;     ///< The part of released_bytes_ that compact_some() has freed.
   /// What compact(current + 1) would release if that revision changed nothing.
   std::uint64_t next_released_bytes_ = 0;
+  ReleasedMemory released_memory_;
   std::uint64_t live_hash_ = 0;
   std::uint64_t live_keys_ = 0;
   std::uint64_t live_key_bytes_ = 0;
@@ -327,7 +333,7 @@ class Store {
   // A Restoration rebuilds freeing_, arena_, index_, history_, swept_, written_bytes_, released_bytes_, freed_bytes_,
   // next_released_bytes_, live_hash_, live_keys_, live_key_bytes_ and records_bytes_. Empty whenever a replica can be
   // saved: open_, unsaved_, unsaved_bytes_.
-  METASTORE_FIELDS(current_, compacted_, freed_records_, freed_, saved_, values_, bump_);
+  METASTORE_FIELDS(current_, compacted_, freed_records_, freed_, saved_, values_, bump_, released_memory_);
 };
 
 /// The changes of one request. They share one revision. Reads at revision() see them at once; reads at
@@ -390,6 +396,7 @@ class Transaction {
   Store& store_;
   std::uint64_t released_bytes_;            ///< What a compaction at revision() would release.
   std::uint64_t released_later_bytes_ = 0;  ///< What only a later compaction would release.
+  std::uint64_t released_memory_ = 0;
   // What commit() adds to the store's figures, modulo 2^64.
   std::uint64_t written_bytes_ = 0;
   std::uint64_t live_hash_ = 0;

@@ -55,9 +55,11 @@ Record Transaction::append(RecordFields fields, Record previous) {
     live_key_bytes_ -= fields.key.size();
     // A compaction retains everything written at its own revision. Only a later compaction releases it.
     (previous.mod_revision() < revision() ? released_bytes_ : released_later_bytes_) += previous.counted_bytes();
+    released_memory_ += resident_bytes(previous);
   }
   if (record.tombstone()) {
     released_later_bytes_ += bytes;
+    released_memory_ += resident_bytes(record);
   } else {
     live_hash_ += hash_of(record);
     ++live_keys_;
@@ -78,6 +80,7 @@ void Transaction::commit() {
     store_.live_keys_ += live_keys_;
     store_.live_key_bytes_ += live_key_bytes_;
     store_.next_released_bytes_ = released_bytes_ + released_later_bytes_;
+    store_.released_memory_.add(main, released_memory_);
     const auto first = store_.history_.end() - static_cast<std::ptrdiff_t>(appended_);
     for (auto event = first; event != store_.history_.end(); ++event) store_.unsaved_.push_back({main, event->record});
     store_.unsaved_bytes_ += written_bytes_;

@@ -60,7 +60,7 @@ void Replica::step(const Input& input, Effects& effects) {
       [&](const StreamDrained& event) {
         if (calls_.streams.find(event.id) == kv::Method::watch) return calls_.watches.drained(event.id, event.bytes);
         calls_.large_answers.drained(event.id, event.bytes);
-        parts_.backups.on_drained(event);
+        parts_.backups.on_drained(now, event);
       },
       [&](const StreamClosed& event) { calls_.close(event.id); },
       [&](const RequestCanceled& event) { calls_.cancel(event.id, effects); },
@@ -69,6 +69,7 @@ void Replica::step(const Input& input, Effects& effects) {
         state_.memory.resize(event.bytes);
         effects.log_lines.push_back({LogLevel::info, "the memory limit has changed", {{"memory-limit", event.bytes}}});
       },
+      [&](const DiskMeasured& event) { state_.disk_room_bytes = event.room_bytes; },
       [&](const ConnectionFull& event) {
         calls_.set_full(event.connection, event.is_full, store().values().lent_bytes() > 0);
       },
@@ -225,6 +226,7 @@ void Replica::charge_memory() {
   const bool has_engine = config().has_engine;
   memory.charge(Use::store, kv::resident_bytes(applier(), has_engine) + quota_usage().memory_bytes());
   memory.reserve_for_deletion(state_.has_store ? store().deletion_bytes() : 0);
+  memory.set_unfreed(std::max(store().unfreed_memory(), has_engine || !state_.has_store ? 0 : store().unfreed_bytes()));
   const std::uint64_t unwritten =
       applier().half_applied_bytes() + store().unsaved_bytes() + parts_.checkpoints.bytes_under_way();
   // The cache cannot drop a value before the engine has it, and the engine copies it into its pages.

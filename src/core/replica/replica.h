@@ -16,6 +16,7 @@
 #include "core/replica/parts.h"
 #include "core/replica/read_server.h"
 #include "core/replica/router.h"
+#include "core/replica/shared/pin_bounds.h"
 
 namespace metastore {
 
@@ -47,6 +48,7 @@ class Replica {
   const lease::Lessor& lessor() const { return state_.lessor(); }
   const auth::Accounts& accounts() const { return state_.accounts(); }
   const mvcc::Holds& holds() const { return state_.holds; }
+  PinBounds pin_bounds() const { return PinBounds(state_); }
   const Memory& memory() const { return state_.memory; }
   const mvcc::QuotaUsage& quota_usage() const { return parts_.quotas.usage(); }
   bool is_memory_full(std::uint64_t more_bytes = 0) const { return state_.is_memory_full(more_bytes); }

@@ -10,6 +10,7 @@
 
 #include "core/base/crc32c.h"
 #include "sim/world/file_image.h"
+#include "storage/disk_reserve.h"
 #include "storage/recovery.h"
 #include "storage/tables_memory.h"
 
@@ -174,6 +175,10 @@ class EngineSim final : public port::Engine {
   }
 
   std::uint64_t file_bytes() override { return newest_.end; }
+  /// Its file has no free pages.
+  StorageResult<std::uint64_t> room_bytes() override {
+    return storage::spare_bytes(files_.free_bytes(storage::engine_directory).value());
+  }
 
  private:
   /// Writes the rows first, then the slots that make them valid.

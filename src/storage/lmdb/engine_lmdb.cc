@@ -290,6 +290,12 @@ class EngineLmdb final : public port::Engine {
 
   std::uint64_t file_bytes() override { return size_of(path_); }
 
+  StorageResult<std::uint64_t> room_bytes() override {
+    const StorageResult<std::uint64_t> free = files_.free_bytes(engine_directory);
+    if (!free) return free.error();
+    return spare_bytes(free.value()) + left_of(file_bytes(), used_bytes_);
+  }
+
   StorageResult<std::uint64_t> unused_bytes() override {
     // LMDB's figures do not show how full the pages are that compactions have left.
     if (const StorageStatus status = records_bytes_ ? Done{} : read_and_measure(nullptr); !status)
@@ -495,6 +501,11 @@ class EngineLmdb final : public port::Engine {
     return opened;
   }
 
+  void on_committed(const Writer& writer) {
+    summary_ = writer.summary();
+    used_bytes_ = writer.used_bytes();
+  }
+
   void on_changed() {
     records_bytes_.reset();
     values_ahead_ = {};
@@ -536,7 +547,7 @@ class EngineLmdb final : public port::Engine {
       on_changed();
       Writer writer(opened.value(), summary_);
       code = writer.write(checkpoint.rows.view(), checkpoint.messages);
-      if (code == 0) summary_ = writer.summary();
+      if (code == 0) on_committed(writer);
       bump = writer.bump();
       const Environment& environment = *opened.value().environment;
       MDB_envinfo info{};
@@ -565,7 +576,7 @@ class EngineLmdb final : public port::Engine {
     const auto attempt = [&] {
       Writer writer(opened.value(), summary_);
       const int code = writer.write(rows, messages, erased_bytes_max);
-      if (code == 0) summary_ = writer.summary();
+      if (code == 0) on_committed(writer);
       left_bytes = writer.left_bytes();
       bump = writer.bump();
       return code;
@@ -594,6 +605,7 @@ class EngineLmdb final : public port::Engine {
   std::uint64_t map_bytes_;
   Summary summary_;                             ///< The summary of the durable rows.
   std::optional<std::uint64_t> records_bytes_;  ///< Their packed size, if it was measured since the last change.
+  std::uint64_t used_bytes_ = UINT64_MAX;       ///< See Writer.
   Readers readers_;
   ValuesAhead values_ahead_;
   std::unique_ptr<Copy> copy_;

@@ -15,6 +15,8 @@
 
 #include "core/base/prng.h"
 #include "core/mvcc/store.h"
+#include "storage/disk_reserve.h"
+#include "storage/files_memory.h"
 #include "storage/posix/files_posix.h"
 #include "storage/posix/temp_directory_posix.h"
 #include "storage/schema.h"
@@ -99,6 +101,28 @@ TEST_CASE("the tombstones of a very large delete are written whole, and leave no
   write(*engine, std::move(later));
   engine.reset();
   CHECK(contents_of(*rig.opened()).size() == count + 1);
+}
+
+TEST_CASE("the engine's room is its free pages, and the disk beyond the reserve") {
+  Rig rig;
+  rig.opened();
+  MemoryFiles disk;
+  disk.contents["member/db/data.mdb"] = "";
+  disk.disk_bytes = disk_reserve_bytes;
+  const auto engine = EnginesLmdb(disk, rig.directory.path(), rig.options).open().value();
+  RowWriter puts;
+  RowWriter erases;
+  for (std::uint64_t main = 1; main <= 100; ++main) {
+    puts.put(Table::leases, record_key(main), std::string(20'000, 'v'));
+    erases.erase(Table::leases, record_key(main));
+  }
+  write(*engine, std::move(puts));
+  CHECK(engine->room_bytes().value() < 100'000);
+  write(*engine, std::move(erases));
+  const std::uint64_t free_pages = engine->room_bytes().value();
+  CHECK(free_pages > 2'000'000);
+  disk.disk_bytes += 5'000;
+  CHECK(engine->room_bytes().value() == free_pages + 5'000);
 }
 
 TEST_CASE("a checkpoint shares large values with the store, and the engine stores them like whole rows") {

@@ -23,7 +23,16 @@ int Writer::write(BytesView rows, std::span<const Bytes> messages, std::uint64_t
   MDB_val key = to_value(format_name);
   MDB_val item = to_value(format);
   if (const int code = ::mdb_put(transaction_.get(), handles_.format, &key, &item, 0); code != 0) return code;
-  return transaction_.commit();
+  int code = count_pages(handles_.parts);
+  for (const Table table : tables) code = code != 0 ? code : count_pages(handles_.of(table));
+  return code != 0 ? code : transaction_.commit();
+}
+
+int Writer::count_pages(MDB_dbi table) {
+  MDB_stat use{};
+  const int code = ::mdb_stat(transaction_.get(), table, &use);
+  used_bytes_ += (use.ms_branch_pages + use.ms_leaf_pages + use.ms_overflow_pages) * use.ms_psize;
+  return code;
 }
 
 int Writer::reserve(MDB_dbi table, Last& last, BytesView key, std::size_t size, char*& out) {

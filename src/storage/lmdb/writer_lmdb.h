@@ -23,6 +23,8 @@ class Writer {
   int write(BytesView rows, std::span<const Bytes> messages = {}, std::uint64_t erased_bytes_max = UINT64_MAX);
 
   const Summary& summary() const { return summary_; }
+  /// The pages of all tables. The rest of the file is free.
+  std::uint64_t used_bytes() const { return used_bytes_; }
   /// A row of put_bump() is not written. This is its revision, or 0.
   Revision bump() const { return bump_; }
   /// The size of the rows that it has left out.
@@ -43,6 +45,7 @@ class Writer {
   int put_parts(Table table, BytesView key, BytesView value);
   int put_pieces(BytesView key, BytesView message);
   int erase(Table table, BytesView key);
+  int count_pages(MDB_dbi table);
 
   const Environment& environment_;
   const TableHandles& handles_;
@@ -52,6 +55,7 @@ class Writer {
   std::array<Last, tables.size()> last_;
   Last last_part_;
   std::uint64_t erased_bytes_ = 0;
+  std::uint64_t used_bytes_ = 0;
   std::size_t left_bytes_ = 0;
 };
 

@@ -94,6 +94,8 @@ class Engine : public RecordSource {
 
   /// The size of the file, for status pages; no decision may depend on it.
   virtual std::uint64_t file_bytes() = 0;
+  /// See DiskMeasured. Call it after write().
+  virtual StorageResult<std::uint64_t> room_bytes() { return UINT64_MAX; }
   /// About how much defragment() would free.
   virtual StorageResult<std::uint64_t> unused_bytes() { return std::uint64_t{0}; }
 

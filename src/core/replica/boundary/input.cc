@@ -61,6 +61,9 @@ struct EventDescriber {
   std::string operator()(const PeerMemoryLimit& event) {
     return "peer " + raft::describe(event.peer) + " has a memory limit of " + std::to_string(event.bytes);
   }
+  std::string operator()(const DiskMeasured& event) {
+    return "the engine has room for " + std::to_string(event.room_bytes) + " bytes";
+  }
   std::string operator()(const ScrubEnded& event) { return event.has_finding ? "scrub failed" : "scrub passed"; }
   std::string operator()(const Expelled& event) { return "removed, reports " + raft::describe(event.by); }
   std::string operator()(const RejoinAsked& event) { return "asked to replace " + raft::describe(event.member); }

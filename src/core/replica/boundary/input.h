@@ -195,6 +195,16 @@ struct MemoryResized {
   METASTORE_FIELDS(bytes);
 };
 
+/// More than any disk has, and what a member assumes until it has measured.
+inline constexpr std::uint64_t ample_disk_bytes = std::uint64_t{1} << 60;
+
+/// The engine can take so much more: in the free pages of its file, and on the disk beyond the reserve.
+struct DiskMeasured {
+  std::uint64_t room_bytes = 0;
+  bool operator==(const DiskMeasured&) const = default;
+  METASTORE_FIELDS(room_bytes);
+};
+
 /// Whether a connection holds its share of the memory for answers. While it does, it gets only small ones.
 struct ConnectionFull {
   std::uint64_t connection = 0;
@@ -280,7 +290,7 @@ using Event = Variant<Woken, Stopping, Envelope, LogWritten, ClientRequest, Batc
                       StreamRequestsEnded, StreamDrained, StreamClosed, CheckpointWritten, Defragmented, PeerConnected,
                       PeerUnreachable, PeerLost, Expelled, ImageStaged, ImageInstalled, PasswordChecked, BackupRead,
                       RequestCanceled, MemoryCharged, Fetched, ConnectionFull, RejoinAsked, MemoryResized, EntriesRead,
-                      PeerReported, LinkChanged, ScrubEnded, BackupFailed, PeerMemoryLimit>;
+                      PeerReported, LinkChanged, ScrubEnded, BackupFailed, PeerMemoryLimit, DiskMeasured>;
 
 struct Input {
   Instant now;

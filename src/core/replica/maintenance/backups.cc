@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/base/limit_line.h"
 #include "core/kv/message.h"
 #include "core/proto/field_numbers.h"
+#include "core/replica/shared/pin_bounds.h"
 
 namespace metastore {
 namespace {
@@ -48,9 +48,10 @@ void Backups::on_failed(const BackupFailed& failed, Effects& effects) {
   effects.stream_ends.back().detail = failed.cause;
 }
 
-void Backups::on_drained(const StreamDrained& drained) {
+void Backups::on_drained(Instant now, const StreamDrained& drained) {
   if (const auto found = backups_.find(drained.id); found != backups_.end()) {
     found->second.cursor.on_drained(drained.bytes);
+    found->second.moved_at = now;
   }
 }
 
@@ -58,11 +59,15 @@ void Backups::on_freed(std::uint64_t bytes) {
   for (auto& [id, backup] : backups_) backup.kept_bytes += backup.has_begun ? bytes : 0;
 }
 
-std::optional<ErrorCode> Backups::failure(const Backup& backup) const {
+std::optional<ErrorCode> Backups::failure(Instant now, const Backup& backup, Effects& effects) const {
   // The leader's snapshot is about to replace the rows.
   if (checkpoints_.is_paused()) return ErrorCode::leader_changed;
-  if (backup.kept_bytes > state_.config.limits.pinned_bytes_max) return ErrorCode::compacted;
-  return std::nullopt;
+  const auto stall_ms = static_cast<std::int64_t>(state_.config.limits.client_stall_ms);
+  const Yields yields = now > backup.moved_at + Duration::milliseconds(stall_ms) ? Yields::first : Yields::last;
+  const auto cause = PinBounds(state_).exceeded_in_engine(yields, backup.kept_bytes);
+  if (!cause) return std::nullopt;
+  effects.log_lines.push_back(cause->line());
+  return ErrorCode::compacted;
 }
 
 std::optional<std::uint64_t> Backups::first_kept_erase() const {
@@ -78,8 +83,8 @@ void Backups::run(Instant now, Effects& effects) {
   for (auto next = backups_.begin(); next != backups_.end();) {
     auto& [id, backup] = *next;
     if (backup.has_begun && is_open(id)) {
-      const std::optional<ErrorCode> error = failure(backup);
-      if (error == ErrorCode::compacted) effects.log_lines.push_back(limit_line(&Limits::pinned_bytes_max));
+      if (backup.cursor.undrained_bytes == 0) backup.moved_at = now;
+      const std::optional<ErrorCode> error = failure(now, backup, effects);
       error ? calls_.end_stream(id, error, effects) : advance(now, id, backup, effects);
     }
     if (is_open(id) || backup.is_reading) {

@@ -26,7 +26,7 @@ class Backups {
   void begin(Instant now, const StreamRequest& request, Effects& effects);
   void on_read(Instant now, const BackupRead& slice);
   void on_failed(const BackupFailed& failed, Effects& effects);
-  void on_drained(const StreamDrained& drained);
+  void on_drained(Instant now, const StreamDrained& drained);
   /// The call has got a grant.
   void produce(RequestId id, Effects& effects);
   void run(Instant now, Effects& effects);
@@ -45,18 +45,19 @@ class Backups {
     bool is_reading = false;             ///< The host owes a slice.
     LogIndex applied;                    ///< When the last slice came.
     Instant rests_until;
+    Instant moved_at;  ///< When its client last took bytes, or had none to take.
     BackupRead unsent;
     Cursor cursor;
     std::uint64_t first_erase = 0;  ///< From this one on, erases wait for it.
     std::uint64_t kept_bytes = 0;   ///< The size of their records.
     bool has_unsent() const { return !unsent.pages.empty() || !unsent.digest.empty(); }
     // Empty whenever a replica can be saved: copying.
-    METASTORE_FIELDS(has_begun, is_reading, applied, rests_until, unsent, cursor, first_erase, kept_bytes);
+    METASTORE_FIELDS(has_begun, is_reading, applied, rests_until, unsent, cursor, first_erase, kept_bytes, moved_at);
   };
 
   bool is_open(RequestId id) const { return calls_.streams.find(id).has_value(); }
-  /// Why the call cannot go on, if so.
-  std::optional<ErrorCode> failure(const Backup& backup) const;
+  /// Why the call cannot go on, if so. It logs a limit.
+  std::optional<ErrorCode> failure(Instant now, const Backup& backup, Effects& effects) const;
   /// The first erase that must wait for a call.
   std::optional<std::uint64_t> first_kept_erase() const;
   /// Fixes the state that the waiting calls get.

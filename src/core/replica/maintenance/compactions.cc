@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/limit_line.h"
 #include "core/kv/command.h"
 
 namespace metastore {
@@ -16,18 +15,11 @@ Revision Compactions::freeable() const {
       {state_.store().compact_revision(), calls_.large_answers.pinned(), calls_.watches.pinned(), snapshots_.pinned()});
 }
 
-Compactions::Bound Compactions::bound_by(Limit limit) const {
-  const std::uint64_t bytes_max = state_.config.limits.*limit;
-  // Readers end before the member is full, because the alarm would outlast them.
-  const bool is_tight = state_.is_memory_full(state_.memory.kept_max() / 10) && state_.memory.reserve() < bytes_max;
-  return {state_.store().oldest_within(is_tight ? state_.memory.reserve() : bytes_max),
-          is_tight ? &Limits::memory_bytes_max : limit};
-}
-
-Compactions::Bound Compactions::bound_of_watchers() const {
+PinBounds::Bound Compactions::bound_of_watchers() const {
   const Limits& limits = state_.config.limits;
-  return bound_by(limits.pinned_bytes_max < limits.watch_pinned_bytes_max ? &Limits::pinned_bytes_max
-                                                                          : &Limits::watch_pinned_bytes_max);
+  const Limit limit = limits.pinned_bytes_max < limits.watch_pinned_bytes_max ? &Limits::pinned_bytes_max
+                                                                              : &Limits::watch_pinned_bytes_max;
+  return PinBounds(state_).of_store(Yields::first, limit);
 }
 
 bool Compactions::has_greedy_watchers() const {
@@ -37,19 +29,21 @@ bool Compactions::has_greedy_watchers() const {
 
 void Compactions::end_greedy_readers(Effects& effects) {
   if (has_greedy_watchers()) {
-    const auto [oldest, limit] = bound_of_watchers();
+    const auto [oldest, cause] = bound_of_watchers();
     calls_.watches.release_watchers_before(oldest);
-    effects.log_lines.push_back(limit_line(limit));
+    effects.log_lines.push_back(cause.line());
   }
-  const auto [oldest, limit] = bound_by(&Limits::pinned_bytes_max);
-  const Revision pinned = freeable();
-  if (pinned >= oldest) return;
+  const auto [oldest, cause] = PinBounds(state_).of_store(Yields::first);
+  if (freeable() >= oldest) return;
+  const std::vector<RequestId> streams = calls_.watches.streams_pinning_before(oldest);
+  if (!streams.empty() || calls_.large_answers.pinned() < oldest) effects.log_lines.push_back(cause.line());
   calls_.large_answers.end_before(oldest, effects);
-  for (const RequestId id : calls_.watches.streams_pinning_before(oldest)) {
-    calls_.end_stream(id, ErrorCode::compacted, effects);
+  for (const RequestId id : streams) calls_.end_stream(id, ErrorCode::compacted, effects);
+  for (const MemberId peer : snapshots_.receivers()) {
+    const bool is_voter = std::ranges::count(state_.raft.conf_state().voters, peer) > 0;
+    const PinBounds::Bound bound = PinBounds(state_).of_store(is_voter ? Yields::last : Yields::first);
+    if (snapshots_.give_up_before(peer, bound.oldest)) effects.log_lines.push_back(bound.cause.line());
   }
-  snapshots_.give_up_before(oldest);
-  if (freeable() > pinned) effects.log_lines.push_back(limit_line(limit));
 }
 
 void Compactions::run(Instant now, Effects& effects) {

@@ -1,6 +1,6 @@
 // Compaction of the history. The leader proposes automatic compactions. After each compaction, every member frees the
 // removed records in slices. Records that a reader has pinned stay until it is done. If they exceed
-// pinned_bytes_max, or the reserve of a full member, the oldest readers are ended. Watchers have a lower bound of their
+// the PinBounds, the oldest readers are ended. Watchers have a lower limit of their
 // own, because a client that hangs would otherwise keep as much as the quota.
 #ifndef METASTORE_CORE_REPLICA_MAINTENANCE_COMPACTIONS_H_
 #define METASTORE_CORE_REPLICA_MAINTENANCE_COMPACTIONS_H_
@@ -12,6 +12,7 @@
 #include "core/replica/maintenance/auto_compaction.h"
 #include "core/replica/maintenance/backups.h"
 #include "core/replica/requests/calls.h"
+#include "core/replica/shared/pin_bounds.h"
 #include "core/replica/shared/replica_state.h"
 #include "core/replica/snapshots/snapshot_exchange.h"
 
@@ -43,14 +44,7 @@ class Compactions {
     METASTORE_FIELDS(key, message);
   };
 
-  /// Pins before `oldest` keep more than `limit` allows.
-  struct Bound {
-    Revision oldest;
-    Limit limit = nullptr;
-  };
-
-  Bound bound_by(Limit limit) const;
-  Bound bound_of_watchers() const;
+  PinBounds::Bound bound_of_watchers() const;
   bool has_greedy_watchers() const;
   /// The revision up to which records can be freed.
   Revision freeable() const;

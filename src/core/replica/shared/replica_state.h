@@ -83,7 +83,8 @@ struct ReplicaState {
   Members members;
   std::string cluster_version;  ///< Empty until the leader has set it.
   LogIndex applied_index;
-  std::uint64_t unsaved_entries_bytes = 0;  ///< Applied since the last checkpoint was taken.
+  std::uint64_t unsaved_entries_bytes = 0;           ///< Applied since the last checkpoint was taken.
+  std::uint64_t disk_room_bytes = ample_disk_bytes;  ///< See DiskMeasured.
   ReplicaCounts counts;
   std::uint64_t last_proposal_id;
   /// False while its memory is needed for a snapshot. The member then applies nothing, and refuses clients.
@@ -91,7 +92,8 @@ struct ReplicaState {
   Standing standing = Standing::agreed;
   std::map<MemberId, std::uint64_t> peer_memory_limits;  ///< The last one that each peer has told this run.
   METASTORE_FIELDS(memory, raft, raft_output, sent, applier, holds, members, cluster_version, applied_index,
-                   unsaved_entries_bytes, counts, last_proposal_id, has_store, peer_memory_limits, standing);
+                   unsaved_entries_bytes, counts, last_proposal_id, has_store, peer_memory_limits, standing,
+                   disk_room_bytes);
 };
 
 }  // namespace metastore

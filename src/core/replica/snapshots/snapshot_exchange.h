@@ -44,7 +44,8 @@ class SnapshotExchange {
 
   /// See SnapshotSender.
   Revision pinned() const { return sender_.pinned(); }
-  void give_up_before(Revision revision) { sender_.give_up_before(revision); }
+  std::vector<MemberId> receivers() const { return sender_.peers(); }
+  bool give_up_before(MemberId peer, Revision revision) { return sender_.give_up_before(peer, revision); }
 
   void on_replaced() {}
   Instant wake_at(Instant now) const;

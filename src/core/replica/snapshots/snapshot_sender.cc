@@ -154,8 +154,9 @@ Revision SnapshotSender::pinned() const {
   return oldest;
 }
 
-void SnapshotSender::give_up_before(Revision revision) {
-  for (auto& [peer, transfer] : transfers_) transfer.is_lost = transfer.is_lost || transfer.reader.pinned() < revision;
+bool SnapshotSender::give_up_before(MemberId peer, Revision revision) {
+  Transfer& transfer = transfers_.at(peer);
+  return transfer.reader.pinned() < revision && !std::exchange(transfer.is_lost, true);
 }
 
 std::vector<MemberId> SnapshotSender::peers() const {

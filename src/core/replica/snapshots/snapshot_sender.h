@@ -47,8 +47,8 @@ class SnapshotSender {
 
   /// The oldest revision that must stay pinned in the store.
   Revision pinned() const;
-  /// Gives up the transfers that pin an older revision. take_lost() returns these.
-  void give_up_before(Revision revision);
+  /// Gives up the peer's transfer, and returns true, if it pins an older revision. take_lost() then returns it.
+  bool give_up_before(MemberId peer, Revision revision);
 
   std::vector<MemberId> peers() const;
   bool empty() const { return transfers_.empty(); }

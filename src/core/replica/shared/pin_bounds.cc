@@ -1,0 +1,43 @@
+#include "core/replica/shared/pin_bounds.h"
+
+#include <algorithm>
+#include <string>
+
+#include "core/base/limit_line.h"
+
+namespace metastore {
+
+LogLine PinBounds::Cause::line() const {
+  LogLine line = limit_line(limit);
+  if (is_disk) line.fields.push_back({"cause", std::string("the disk has no room for more compacted history")});
+  return line;
+}
+
+std::uint64_t PinBounds::disk_bytes(Yields yields, std::uint64_t kept_bytes) const {
+  // The rest takes the writes until the erases are done. So little as one checkpoint is written in any case.
+  const std::uint64_t room = state_.disk_room_bytes + kept_bytes;
+  return std::max(state_.config.limits.checkpoint_bytes, yields == Yields::first ? room / 4 : room - room / 8);
+}
+
+PinBounds::Bound PinBounds::of_store(Yields yields, Limit limit) const {
+  const mvcc::Store& store = state_.store();
+  const Memory& memory = state_.memory;
+  const std::uint64_t memory_bytes = memory.is_tight()         ? memory.reserve()
+                                     : yields == Yields::first ? memory.share_of_pins()
+                                                               : UINT64_MAX;
+  // Without an engine, large values take memory too.
+  const Revision of_values = store.oldest_within(state_.config.has_engine ? UINT64_MAX : memory_bytes);
+  return std::ranges::max(
+      {Bound{store.oldest_within(state_.config.limits.*limit), {limit}},
+       Bound{std::max(store.oldest_within_memory(memory_bytes), of_values), {&Limits::memory_bytes_max}},
+       Bound{store.oldest_within(disk_bytes(yields, store.unfreed_bytes())), {limit, true}}},
+      {}, &Bound::oldest);
+}
+
+std::optional<PinBounds::Cause> PinBounds::exceeded_in_engine(Yields yields, std::uint64_t kept_bytes) const {
+  if (kept_bytes > state_.config.limits.pinned_bytes_max) return Cause{&Limits::pinned_bytes_max};
+  if (kept_bytes > disk_bytes(yields, kept_bytes)) return Cause{&Limits::pinned_bytes_max, true};
+  return std::nullopt;
+}
+
+}  // namespace metastore
