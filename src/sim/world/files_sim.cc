@@ -77,7 +77,7 @@ class FilesSim::Handle final : public port::File {
       return refused("write", path_, device_failed);
     }
     const std::uint64_t size = inode_->image.size();
-    if (offset + joined.size() > size && files_.breaks(DiskFault::full, path_)) {
+    if (files_.is_full(size, offset + joined.size(), path_)) {
       inode_->image.write_at(offset, BytesView(joined).substr(0, size - std::min(size, offset)));
       return refused("write", path_, device_is_full);
     }
@@ -101,9 +101,7 @@ class FilesSim::Handle final : public port::File {
     if (!begin_call()) return refused("truncate", path_, power_is_off);
     ASSERT(is_writable_);
     if (files_.breaks(DiskFault::write_error, path_)) return refused("truncate", path_, device_failed);
-    if (size > inode_->image.size() && files_.breaks(DiskFault::full, path_)) {
-      return refused("truncate", path_, device_is_full);
-    }
+    if (files_.is_full(inode_->image.size(), size, path_)) return refused("truncate", path_, device_is_full);
     inode_->image.truncate(size);
     if (files_.ends_powerless()) return refused("truncate", path_, power_is_off);
     return Done{};
@@ -261,6 +259,17 @@ bool FilesSim::breaks(DiskFault fault, std::string_view path) {
   }
   if (fault != DiskFault::full) fault_ = DiskFault::none;
   return true;
+}
+
+std::uint64_t FilesSim::room_bytes() const {
+  if (size_bytes_ == UINT64_MAX) return UINT64_MAX;
+  std::uint64_t room = size_bytes_;
+  for (const auto& [id, inode] : inodes_) room -= std::min(room, inode->image.size());
+  return room;
+}
+
+bool FilesSim::is_full(std::uint64_t size, std::uint64_t end, std::string_view path) {
+  return end > size && (breaks(DiskFault::full, path) || end - size > room_bytes());
 }
 
 std::vector<std::string> FilesSim::names_in(std::string_view directory) const {

@@ -49,6 +49,9 @@ class FilesSim final : public port::Files {
   port::StorageStatus rename(std::string_view from, std::string_view to) override;
   port::StorageStatus remove(std::string_view path) override;
   port::StorageStatus sync_directory(std::string_view directory) override;
+  port::StorageResult<std::uint64_t> free_bytes(std::string_view) override { return room_bytes(); }
+  /// Gives the disk a size. Each file takes its whole length, even a hole, and a call that needs more room fails.
+  void set_size(std::uint64_t bytes) { size_bytes_ = bytes; }
   bool is_displaced() override { return is_displaced_; }
   /// Another disk is mounted over this one.
   void displace() { is_displaced_ = true; }
@@ -128,6 +131,9 @@ class FilesSim final : public port::Files {
   bool ends_before_sync(bool of_directory);
   /// Whether the current call on `path` fails.
   bool breaks(DiskFault fault, std::string_view path);
+  std::uint64_t room_bytes() const;
+  /// Whether a file cannot grow from `size` to `end`.
+  bool is_full(std::uint64_t size, std::uint64_t end, std::string_view path);
   Inode* find(std::string_view path) const;
   /// Returns the directory that holds `path`, or null. Sets `name` to the last part of `path`.
   Inode* find_parent(std::string_view path, std::string_view& name) const;
@@ -141,6 +147,7 @@ class FilesSim final : public port::Files {
   CrashCounts counts_;
   std::map<InodeId, std::unique_ptr<Inode>> inodes_;  ///< 0 is the data directory.
   InodeId next_inode_ = 0;
+  std::uint64_t size_bytes_ = UINT64_MAX;
   std::uint64_t operations_ = 0;
   std::uint64_t log_syncs_ = 0;
   std::uint64_t power_off_at_ = 0;
