@@ -197,6 +197,7 @@ constexpr FlagRow swarm[] = {
 constexpr FlagRow crowd[] = {
     {decimal, "seed", "N", "", "The run of this seed."},
     {text, "seeds", "A..B", "", "Run these seeds, both included."},
+    {text, "case", "NAME", "", "Run a crowd of a fixed shape: pins, disk, shared, lease-keys, closing or lone."},
     {decimal, "memory-mib", "N", "", "Use this memory limit, from 128 up, whatever the seed draws."},
     {decimal, "neighbours", "N", "", "Use this number of neighbours."},
     {text, "pace", "NAME", "", "All neighbours are slow, paused or fast."},

@@ -79,7 +79,8 @@ if part != 'threads'
   sim_dep = declare_dependency(link_with: [sim_lib, explain_lib, sim_replay_lib],
     dependencies: [sim_oracles_dep, member_dep, recorder_dep, cli_dep])
   sim_crowd_lib = static_library('sim_crowd',
-    'crowd/client.cc', 'crowd/judge.cc', 'crowd/plan.cc', 'crowd/requests.cc', 'crowd/run.cc', 'crowd/sockets.cc',
+    'crowd/cases.cc', 'crowd/client.cc', 'crowd/judge.cc', 'crowd/plan.cc', 'crowd/requests.cc', 'crowd/run.cc',
+    'crowd/sockets.cc',
     dependencies: [sim_dep, seeds_dep])
   sim_program_lib = static_library('sim_program',
     'page/painter.cc',

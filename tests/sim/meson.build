@@ -27,3 +27,6 @@ test('simulator page', python_test, args: [files('tools_test.py'), 'Page'],
 test('hunt', python_test, args: [files('hunt_test.py')],
   depends: metastore_sim, suite: 'seeds', timeout: 300)
 test('crowds', metastore_sim, args: ['crowd', '--seeds', '1..20'], suite: 'seeds', timeout: 300)
+foreach name : ['pins', 'disk', 'shared', 'lease-keys', 'closing', 'lone']
+  test('crowd ' + name, metastore_sim, args: ['crowd', '--case', name, '--seed', '1'], suite: 'seeds', timeout: 120)
+endforeach

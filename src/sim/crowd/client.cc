@@ -9,7 +9,6 @@ namespace {
 
 namespace http2 = api::http2;
 
-constexpr Duration tick = Duration::milliseconds(50);
 /// Just above --grpc-keepalive-min-time.
 constexpr Duration ping_interval = Duration::milliseconds(5'100);
 /// The window of a stream that only its link limits.
@@ -29,7 +28,7 @@ Client::Client(Scene& scene, const ClientPlan& plan, Instant origin)
     : scene_(scene), plan_(plan), origin_(origin), socket_(scene.world, plan, *this) {
   Instant first = Instant::never();
   for (const Caller& caller : plan.callers) {
-    streams_.push_back({caller, origin_ + caller.starts});
+    streams_.push_back({caller, scene.events[caller.key], origin_ + caller.starts});
     first = std::min(first, streams_.back().next_at);
   }
   timer_ = scene_.world.at(first, *this);
@@ -73,7 +72,8 @@ void Client::begin_call(Stream& stream) {
   const Caller& caller = stream.caller;
   stream.call = &scene_.calls.emplace_back(Call{&plan_, &caller});
   if (caller.work != Work::watch) stream.call->began = stream.call->behind_since = scene_.world.now();
-  stream.request = plan_.route == Route::json ? json_request(caller) : grpc_request(caller);
+  stream.request =
+      plan_.route == Route::json ? json_request(caller, plan_.asks_to_close) : grpc_request(caller, scene_.revision);
   stream.sent_bytes = stream.received_bytes = stream.granted_bytes = stream.allowed_bytes = 0;
   ++stream.calls;
   if (plan_.route == Route::json || (caller.work == Work::keep_alive && stream.id != 0)) return;
@@ -86,8 +86,8 @@ void Client::look_at(Stream& stream) {
   const Caller& caller = stream.caller;
   Call& call = *stream.call;
   const Instant now = scene_.world.now();
-  if (caller.work == Work::watch && call.began == Instant::never() && stream.events < scene_.events.size()) {
-    call.began = std::max(scene_.events[stream.events], stream.next_at);
+  if (caller.work == Work::watch && call.began == Instant::never() && stream.events < stream.puts.size()) {
+    call.began = std::max(stream.puts[stream.events], stream.next_at);
     call.behind_since = std::min(call.behind_since, call.began);
   }
   // A slow stream saves up no more than one frame while it waits for the member.
@@ -257,7 +257,7 @@ void Client::on_data(Stream& stream, std::uint64_t bytes) {
   // The headers of all events together are far smaller than one value.
   if (stream.received_bytes / expected_bytes(stream) == stream.events) return;
   ++stream.events;
-  const Instant behind_since = stream.events < scene_.events.size() ? stream.call->behind_since : Instant::never();
+  const Instant behind_since = stream.events < stream.puts.size() ? stream.call->behind_since : Instant::never();
   const Instant opened_at = stream.next_at;
   finish(stream, CallEnd::done);
   stream.next_at = opened_at;
@@ -272,7 +272,10 @@ void Client::on_response_end(Stream& stream) {
     return finish(stream, stream.received_bytes > created_bytes_max ? CallEnd::reset : CallEnd::refused, error_);
   if (work == Work::watch || work == Work::keep_alive || stream.received_bytes < expected_bytes(stream))
     return finish(stream, CallEnd::reset, "the response ends early");
-  if (work == Work::put && stream.caller.key == watched_key) scene_.events.push_back(scene_.world.now());
+  if (work == Work::put) {
+    stream.puts.push_back(scene_.world.now());
+    ++scene_.revision;
+  }
   finish(stream, CallEnd::done);
 }
 

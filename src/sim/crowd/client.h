@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -39,7 +40,8 @@ struct Scene {
   World world;
   CrowdNetwork network;
   std::deque<Call> calls;
-  std::vector<Instant> events;  ///< When the puts of the watched key were acknowledged.
+  std::map<std::string, std::vector<Instant>> events;  ///< When the puts of each key were acknowledged.
+  std::uint64_t revision = 1;                          ///< The store has reached at least this one.
 };
 
 class Client final : private port::ConnectionUser, private port::Task {
@@ -54,6 +56,7 @@ class Client final : private port::ConnectionUser, private port::Task {
   using Type = api::http2::FrameType;
   struct Stream {
     const Caller& caller;
+    std::vector<Instant>& puts;  ///< The scene's events of its key.
     Instant next_at;
     std::uint64_t calls = 0;
     Call* call = nullptr;

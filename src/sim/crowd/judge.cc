@@ -12,6 +12,8 @@ namespace {
 constexpr Duration allowance = Duration::milliseconds(250);
 /// Clients note their state at ticks, and the member writes to its sockets one after another.
 constexpr Duration precision = Duration::milliseconds(100);
+/// The member does not measure the queue of a socket after small writes.
+constexpr std::uint64_t orphaned_bytes_max = 1 << 20;
 
 std::string text_of(Duration time) { return std::to_string(time.milliseconds()) + " ms"; }
 std::string name_of(const Call& call) { return describe(*call.client, *call.caller); }
@@ -77,6 +79,9 @@ class Judge {
       violate("memory-limit", "the member counts " + std::to_string(run.memory_bytes_peak >> 20) + " MiB");
     if (run.kernel_bytes_peak > plan_.memory_bytes)
       violate("kernel-limit", "the sockets hold " + std::to_string(run.kernel_bytes_peak >> 20) + " MiB");
+    if (run.orphaned_bytes_peak > orphaned_bytes_max)
+      violate("closed-is-empty",
+              "sockets that the member has closed hold " + std::to_string(run.orphaned_bytes_peak >> 20) + " MiB");
   }
 
   /// When memory runs out, neighbours get half of it in waves, and each wave keeps it for the stall time. A call passes
@@ -132,6 +137,7 @@ class Judge {
   void check_neighbour(const Call& call) {
     if (!has_failed(call)) return;
     ++(was_ended(call) ? result_.ended : result_.refused);
+    if (plan_.clients.size() == 1) violate("lone-is-kept", failure_of(call) + ", although no other client waits");
     const Pace pace = call.caller->pace;
     if (plan_.has_memory()) {
       if (pace != Pace::paused) violate("progress-is-served", failure_of(call) + ", although the member has memory");

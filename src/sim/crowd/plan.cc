@@ -6,6 +6,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/prng.h"
+#include "sim/crowd/cases.h"
 
 namespace metastore::sim::crowd {
 namespace {
@@ -19,8 +20,6 @@ constexpr std::uint64_t queued_bytes_max = 3 << 19;
 /// These bound the CPU time and the simulated disk of a run.
 constexpr std::uint64_t fast_calls_max = 300;
 constexpr std::uint64_t fast_uploads_max = 30;
-
-constexpr Duration ms(std::int64_t count) { return Duration::milliseconds(count); }
 
 class Drawing {
  public:
@@ -189,12 +188,15 @@ std::string kind_of(const Caller& caller) {
 
 std::string route_of(const ClientPlan& client) {
   return " by " + std::string(route_names[static_cast<std::size_t>(client.route)]) +
-         (client.stops_reading ? " (socket unread)" : "") + (client.is_old ? " (old connection)" : "");
+         (client.stops_reading ? " (socket unread)" : "") + (client.is_old ? " (old connection)" : "") +
+         (client.asks_to_close ? " (asks to close)" : "");
 }
 
 }  // namespace
 
-CrowdPlan draw_crowd(std::uint64_t seed, const Mix& mix) { return Drawing(seed, mix).draw(); }
+CrowdPlan draw_crowd(std::uint64_t seed, const Mix& mix) {
+  return mix.special_case ? draw_case(seed, *mix.special_case) : Drawing(seed, mix).draw();
+}
 
 CrowdPlan without_neighbours(CrowdPlan plan) {
   for (ClientPlan& client : plan.clients)
@@ -214,11 +216,14 @@ std::string describe(const CrowdPlan& plan) {
                      std::to_string(plan.disk_time.nanoseconds() / 1'000) + " us; " + std::to_string(plan.neighbours) +
                      " neighbours can hold " + std::to_string(plan.held_bytes_max >> 20) + " MiB, so " +
                      (plan.has_memory() ? "the member has memory\n" : "memory may run out\n");
+  if (plan.disk_bytes != UINT64_MAX) text += "  the disk has " + std::to_string(plan.disk_bytes >> 20) + " MiB\n";
   std::map<std::string, std::uint64_t> kinds;
   Duration last_start;
   for (const ClientPlan& client : plan.clients) {
     for (const Caller& caller : client.callers) {
-      if (caller.pace == Pace::prompt) {
+      if (caller.key == idle_key) {
+        ++kinds["idle " + kind_of(caller) + route_of(client)];
+      } else if (caller.pace == Pace::prompt) {
         text += "  " + describe(client, caller) + "\n";
       } else {
         ++kinds[kind_of(caller) + route_of(client)];

@@ -23,10 +23,10 @@ struct RequestBytes {
 
 /// The block of an HTTP/2 HEADERS frame.
 std::string grpc_headers(Work work);
-/// One message with its prefix.
-RequestBytes grpc_request(const Caller& caller);
-/// A whole HTTP/1.1 request. Requires: the work is not about leases.
-RequestBytes json_request(const Caller& caller);
+/// One message with its prefix. Only a compaction uses `revision`.
+RequestBytes grpc_request(const Caller& caller, std::uint64_t revision);
+/// A whole HTTP/1.1 request. Requires: the work is one of the first five.
+RequestBytes json_request(const Caller& caller, bool asks_to_close);
 
 }  // namespace metastore::sim::crowd
 

@@ -26,7 +26,9 @@ server::MemberOptions member_options(const CrowdPlan& plan) {
   server::MemberOptions options;
   options.config.name = "m1";
   options.config.client_urls = {"http://127.0.0.1:2379"};
-  options.config.limits = options.sessions.limits = limits_for_memory(plan.memory_bytes);
+  options.config.limits = limits_for_memory(plan.memory_bytes);
+  options.config.limits.answers_bytes_max = plan.answers_bytes_max;
+  options.sessions.limits = options.config.limits;
   options.client_addresses = {{"127.0.0.1", 2379}};
   options.peer_urls = {"http://127.0.0.1:2380"};
   const MemberId self = member_id(options.peer_urls, "etcd-cluster");
@@ -37,7 +39,9 @@ server::MemberOptions member_options(const CrowdPlan& plan) {
 class CrowdRun final : private port::Logger, private port::Supervisor {
  public:
   explicit CrowdRun(const CrowdPlan& plan)
-      : plan_(plan), files_(Prng(plan.seed, "files")), loop_(scene_.world, Prng(plan.seed, "loop")) {}
+      : plan_(plan), files_(Prng(plan.seed, "files")), loop_(scene_.world, Prng(plan.seed, "loop")) {
+    files_.set_size(plan.disk_bytes);
+  }
 
   Observed run() && {
     auto booted = server::LocalMember::boot(
@@ -80,7 +84,12 @@ class CrowdRun final : private port::Logger, private port::Supervisor {
       samples_at_ = scene_.world.now() + sample_interval;
       if (observed_.failure.empty()) observed_.failure = member_->gateway().miscount();
       std::uint64_t kernel_bytes = 0;
-      for (const auto& client : clients_) kernel_bytes += client->socket().kernel_bytes();
+      std::uint64_t orphaned_bytes = 0;
+      for (const auto& client : clients_) {
+        kernel_bytes += client->socket().kernel_bytes();
+        orphaned_bytes += client->socket().orphaned_bytes();
+      }
+      observed_.orphaned_bytes_peak = std::max(observed_.orphaned_bytes_peak, orphaned_bytes);
       observed_.kernel_bytes_peak = std::max(observed_.kernel_bytes_peak, kernel_bytes);
     }
   }

@@ -19,9 +19,10 @@ struct Observed {
   Instant ended;
   std::uint64_t memory_bytes_peak = 0;
   std::uint64_t kernel_bytes_peak = 0;
-  bool has_named_holder = false;  ///< In a log line with api::holders_message.
-  std::string failure;            ///< Of the member itself.
-  std::string log;                ///< Its warnings and errors.
+  std::uint64_t orphaned_bytes_peak = 0;  ///< In sockets that the member has closed.
+  bool has_named_holder = false;          ///< In a log line with api::holders_message.
+  std::string failure;                    ///< Of the member itself.
+  std::string log;                        ///< Its warnings and errors.
 };
 
 Observed run_crowd(const CrowdPlan& plan);

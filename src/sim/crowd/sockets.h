@@ -39,6 +39,8 @@ class Socket final : private port::Task {
   void reveal();
 
   std::uint64_t kernel_bytes() const { return taken_ - down_.arrived + up_.arrived - read_; }
+  /// What the kernel has yet to send, although the member no longer has the socket.
+  std::uint64_t orphaned_bytes() const { return is_closed_ ? taken_ - down_.sent : 0; }
 
  private:
   class MemberEnd;

@@ -77,8 +77,11 @@ void read_mix(cli::Arguments& flags, Options& options) {
   mix.pace = kind_flag<crowd::Pace>(flags, "pace", std::span(crowd::pace_names).first(3));
   mix.work = kind_flag<crowd::Work>(flags, "work", std::span(crowd::work_names).first(5));
   mix.route = kind_flag<crowd::Route>(flags, "route", crowd::route_names);
-  for (const std::string name : {"memory-mib", "neighbours", "value-bytes", "pace", "work", "route"}) {
-    if (flags.has(name)) options.mix_words += " --" + name + " " + flags.text(name);
+  mix.special_case = kind_flag<crowd::Case>(flags, "case", crowd::case_names);
+  for (const std::string name : {"case", "memory-mib", "neighbours", "value-bytes", "pace", "work", "route"}) {
+    if (!flags.has(name)) continue;
+    if (name != "case" && flags.has("case")) flags.refuse("--" + name + " does not work with --case");
+    options.mix_words += " --" + name + " " + flags.text(name);
   }
 }
 
