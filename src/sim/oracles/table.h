@@ -114,7 +114,7 @@ namespace metastore::sim {
   X(fair_share, "memory/fair-share", "fairness", \
     "While a connection waits for a grant, no other connection gets more than 20.") \
   X(evicts_stalled_clients, "memory/evicts-stalled-clients", "evictions", \
-    "Stalled clients are evicted only when memory is short, and then in time, until they hold at most a quarter.") \
+    "Stalled clients are evicted only when memory is short. While a call waits, they soon hold at most a quarter.") \
   X(in_proportion, "cost/in-proportion", "cost", \
     "Checkpoints and syncs are as few and as small as their causes explain. In calm times, so are Raft's messages, " \
     "its read rounds and its repeated entries.") \
