@@ -110,8 +110,10 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
 
   /// 0 if the socket is closed or broken. Source: tcp(7), unix(7).
   std::uint64_t queue_bytes(unsigned long queue) const {
-    // After the end of its input, nothing else notices a reset. The system drops the queue, but keeps its size.
-    if (pollfd ended{socket_, 0, 0}; has_ended_ && ::poll(&ended, 1, 0) > 0 && (ended.revents & POLLERR) != 0) return 0;
+    // While nothing reads, nothing else notices a reset. The system then drops the send queue, but keeps its size.
+    pollfd state{socket_, 0, 0};
+    if (queue == SIOCOUTQ && (has_ended_ || paused_) && ::poll(&state, 1, 0) > 0 && (state.revents & POLLERR) != 0)
+      return 0;
     int bytes = 0;
     return is_open() && ::ioctl(socket_, queue, &bytes) == 0 ? static_cast<std::uint64_t>(bytes) : 0;
   }
