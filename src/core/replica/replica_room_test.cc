@@ -110,6 +110,20 @@ TEST_CASE_FIXTURE(Room, "pinned values that are on disk take a quarter of the di
   CHECK(!is_canceled(newer));
 }
 
+TEST_CASE_FIXTURE(Room, "a list outlives a large compaction, until later writes take a quarter of the memory") {
+  etcdserverpb::DeleteRangeRequest all;
+  all.set_key(long_key + "0");
+  all.set_range_end("l");
+  for (int key = 0; key < 400; ++key) call(kv::Method::put, testing::put(long_key + std::to_string(key), "v"));
+  const RequestId list(call(kv::Method::range, encoded(all)));
+  call(kv::Method::delete_range, encoded(all));
+  rewrite(1);
+  REQUIRE(member().replica.store().unfreed_memory() > member().replica.memory().share_of_pins());
+  CHECK(end_of(list) == "open");
+  rewrite(800);
+  CHECK(end_of(list) == "compacted");
+}
+
 TEST_CASE("no client is closed for memory that is about to be freed") {
   const Limits limits{.memory_bytes_max = 256 << 20};
   Memory memory(limits);

@@ -15,11 +15,15 @@ Revision Compactions::freeable() const {
       {state_.store().compact_revision(), calls_.large_answers.pinned(), calls_.watches.pinned(), snapshots_.pinned()});
 }
 
+PinBounds::Bound Compactions::bound_of(Yields yields) const {
+  return PinBounds(state_).of_store(yields, &Limits::pinned_bytes_max, unpinned_);
+}
+
 PinBounds::Bound Compactions::bound_of_watchers() const {
   const Limits& limits = state_.config.limits;
   const Limit limit = limits.pinned_bytes_max < limits.watch_pinned_bytes_max ? &Limits::pinned_bytes_max
                                                                               : &Limits::watch_pinned_bytes_max;
-  return PinBounds(state_).of_store(Yields::first, limit);
+  return PinBounds(state_).of_store(Yields::first, limit, {});
 }
 
 bool Compactions::has_greedy_watchers() const {
@@ -33,7 +37,7 @@ void Compactions::end_greedy_readers(Effects& effects) {
     calls_.watches.release_watchers_before(oldest);
     effects.log_lines.push_back(cause.line());
   }
-  const auto [oldest, cause] = PinBounds(state_).of_store(Yields::first);
+  const auto [oldest, cause] = bound_of(Yields::first);
   if (freeable() >= oldest) return;
   const std::vector<RequestId> streams = calls_.watches.streams_pinning_before(oldest);
   if (!streams.empty() || calls_.large_answers.pinned() < oldest) effects.log_lines.push_back(cause.line());
@@ -41,13 +45,14 @@ void Compactions::end_greedy_readers(Effects& effects) {
   for (const RequestId id : streams) calls_.end_stream(id, ErrorCode::compacted, effects);
   for (const MemberId peer : snapshots_.receivers()) {
     const bool is_voter = std::ranges::count(state_.raft.conf_state().voters, peer) > 0;
-    const PinBounds::Bound bound = PinBounds(state_).of_store(is_voter ? Yields::last : Yields::first);
+    const PinBounds::Bound bound = bound_of(is_voter ? Yields::last : Yields::first);
     if (snapshots_.give_up_before(peer, bound.oldest)) effects.log_lines.push_back(bound.cause.line());
   }
 }
 
 void Compactions::run(Instant now, Effects& effects) {
   free_some(now, effects);
+  if (state_.store().unfreed_bytes() == 0) unpinned_ = PinBounds(state_).footprint();
   state_.applier->store().recount_some(recount_records_a_step);
 }
 

@@ -1,7 +1,7 @@
 // Compaction of the history. The leader proposes automatic compactions. After each compaction, every member frees the
 // removed records in slices. Records that a reader has pinned stay until it is done. If they exceed
-// the PinBounds, the oldest readers are ended. Watchers have a lower limit of their
-// own, because a client that hangs would otherwise keep as much as the quota.
+// the PinBounds, the oldest readers are ended. Watchers have a lower limit of their own, because a client that hangs
+// would otherwise keep as much as the quota.
 #ifndef METASTORE_CORE_REPLICA_MAINTENANCE_COMPACTIONS_H_
 #define METASTORE_CORE_REPLICA_MAINTENANCE_COMPACTIONS_H_
 
@@ -44,6 +44,7 @@ class Compactions {
     METASTORE_FIELDS(key, message);
   };
 
+  PinBounds::Bound bound_of(Yields yields) const;
   PinBounds::Bound bound_of_watchers() const;
   bool has_greedy_watchers() const;
   /// The revision up to which records can be freed.
@@ -61,7 +62,9 @@ class Compactions {
   Instant began_;              ///< When the last compaction began.
   bool is_under_way_ = false;  ///< Its end is not reported yet.
   Instant continues_at_ = Instant::from_nanoseconds(0);
-  METASTORE_FIELDS(automatic_, waiting_, revision_, began_, is_under_way_, continues_at_);
+  /// When nothing was left to free. A response in progress costs only the room that later writes take.
+  PinBounds::Footprint unpinned_;
+  METASTORE_FIELDS(automatic_, waiting_, revision_, began_, is_under_way_, continues_at_, unpinned_);
 };
 
 }  // namespace metastore

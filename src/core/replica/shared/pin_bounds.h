@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "core/base/fields.h"
 #include "core/base/log_line.h"
 #include "core/replica/shared/replica_state.h"
 
@@ -29,10 +30,18 @@ class PinBounds {
     Cause cause;
   };
 
+  /// What the store's records take, with the compacted ones.
+  struct Footprint {
+    std::uint64_t memory_bytes = 0;
+    std::uint64_t disk_bytes = 0;
+    METASTORE_FIELDS(memory_bytes, disk_bytes);
+  };
+
   explicit PinBounds(const ReplicaState& state) : state_(state) {}
 
-  /// For readers of the store.
-  Bound of_store(Yields yields, Limit limit = &Limits::pinned_bytes_max) const;
+  Footprint footprint() const;
+  /// For readers of the store. A reader yields last until the store has grown by its share, from `before`.
+  Bound of_store(Yields yields, Limit limit, Footprint before) const;
   /// For a reader of the engine, which keeps records of this size from being erased. None if it may go on.
   std::optional<Cause> exceeded_in_engine(Yields yields, std::uint64_t kept_bytes) const;
 
