@@ -2,14 +2,12 @@
 
 import time
 from collections.abc import Callable
-from typing import TypeVar
 
 READY_SECONDS = 30
-Found = TypeVar("Found")
 
 
-def wait_until(condition: Callable[[], Found], seconds: float = READY_SECONDS, *, interval: float = 0.015,
-               describe: Callable[[], object] = lambda: "the condition did not come true") -> Found:
+def wait_until[Found](condition: Callable[[], Found], seconds: float = READY_SECONDS, *, interval: float = 0.015,
+                      describe: Callable[[], object] = lambda: "the condition did not come true") -> Found:
     """Returns the first true value of `condition`. `describe` gives the message of a timeout."""
     deadline = time.monotonic() + seconds
     while True:

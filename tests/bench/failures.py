@@ -1,11 +1,10 @@
 """A server that fails must not end the benchmark. The cause takes the place of its figures, as a text."""
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from tests.bench.noise import Median
 
-Result = TypeVar("Result")
 CAUSE_LENGTH_MAX = 300
 
 
@@ -13,7 +12,7 @@ class Failed(Exception):
     """Why a step has no figure."""
 
 
-def attempt(step: Callable[..., Result], *arguments: Any) -> Result | str:
+def attempt[Result](step: Callable[..., Result], *arguments: Any) -> Result | str:
     """The step's result, or the cause of its failure."""
     try:
         return step(*arguments)
@@ -23,7 +22,7 @@ def attempt(step: Callable[..., Result], *arguments: Any) -> Result | str:
         return " ... ".join(line[:CAUSE_LENGTH_MAX] for line in dict.fromkeys((lines[0], lines[-1])))
 
 
-def attempt_each(subjects: Mapping[str, Any], step: Callable[[Any], Result]) -> dict[str, Result | str]:
+def attempt_each[Result](subjects: Mapping[str, Any], step: Callable[[Any], Result]) -> dict[str, Result | str]:
     """Takes the step for each side that has not failed yet."""
     return {side: one if isinstance(one, str) else attempt(step, one) for side, one in subjects.items()}
 

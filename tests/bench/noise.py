@@ -13,7 +13,7 @@ class Median(float):
 
     rounds: tuple[float, ...]
 
-    def __new__(cls, values: Iterable[float]) -> "Median":
+    def __new__(cls, values: Iterable[float]) -> Median:
         rounds = tuple(values)
         median = super().__new__(cls, statistics.median(rounds))
         median.rounds = rounds

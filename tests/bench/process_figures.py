@@ -104,7 +104,7 @@ class Peak:
         recent, self.recent = self.recent, 0
         return recent
 
-    def __enter__(self) -> "Peak":
+    def __enter__(self) -> Peak:
         self.thread.start()
         return self
 

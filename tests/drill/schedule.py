@@ -25,7 +25,7 @@ OWN_ROUTES = {"patroni": ROUTES[:-1], "websocket": ROUTES[:-1], "rust": ROUTES[:
 @dataclasses.dataclass(frozen=True)
 class Fault:
     name: str
-    run: Callable[[RandomSite, "Step"], object]
+    run: Callable[[RandomSite, Step], object]
     seconds: tuple[int, int]  # The range of its duration. For a procedure or a load, it is an estimate.
     weight: int = 1
     is_outage: bool = True  # It may cost a lease.

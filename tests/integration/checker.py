@@ -54,7 +54,7 @@ class Checker:
                 raise AssertionError(f"the checker has failed:\n{self.log()[-3_000:]}")
         return self.log().splitlines()[-1]
 
-    def __enter__(self) -> "Checker":
+    def __enter__(self) -> Checker:
         return self
 
     def __exit__(self, *_: object) -> None:
