@@ -2,8 +2,7 @@ project('metastore', 'cpp',
   version: '0.10.0',
   meson_version: '>=1.0.0',
   # Several sources at once are compiled in a fifth of the time that they take one by one: most of it goes into headers.
-  default_options: ['cpp_std=c++20', 'warning_level=3', 'optimization=2', 'debug=true', 'b_ndebug=false', 'unity=on',
-    'unity_size=32',
+  default_options: ['warning_level=3', 'optimization=2', 'debug=true', 'b_ndebug=false', 'unity=on', 'unity_size=32',
     # g++ does not inline a function that a shared library could replace.
     'b_staticpic=false',
     # Last, so that a build type on the command line overrides the options above.
@@ -19,13 +18,24 @@ is_quick = get_option('buildtype') == 'custom'
 optimises_less = is_quick and part in ['all', 'product']
 
 cpp = meson.get_compiler('cpp')
-# g++ 12 sees overlapping copies inside std::string's own operator+ (GCC bug 105651): -Wrestrict is off for that.
+if cpp.get_id() == 'gcc'
+  assert(meson.is_cross_build() or cpp.version().version_compare('>=16'), 'MetaStore needs GCC 16: see README.md')
+  # The programs then run on a system whose C++ library is older.
+  add_project_link_arguments('-static-libstdc++', '-static-libgcc', language: 'cpp')
+else
+  # clang takes the C++ library of g++, and not the system's.
+  gcc_dir = import('fs').parent(run_command('g++', '-print-libgcc-file-name', check: true).stdout().strip())
+  add_project_arguments('--gcc-install-dir=' + gcc_dir, language: 'cpp')
+  add_project_link_arguments('--gcc-install-dir=' + gcc_dir, '-Wl,-rpath,' + gcc_dir, language: 'cpp')
+endif
+# Debian 12's Meson does not know this value of cpp_std.
+add_project_arguments('-std=c++23', language: 'cpp')
 add_project_arguments(cpp.get_supported_arguments(
   # clang's -Wshadow compares with the constants of all files that are compiled at once; g++'s does not.
-  '-Wno-restrict', cpp.get_id() == 'gcc' ? '-Wshadow' : '-Wno-shadow', '-Wnon-virtual-dtor', '-Wimplicit-fallthrough',
+  cpp.get_id() == 'gcc' ? '-Wshadow' : '-Wno-shadow', '-Wnon-virtual-dtor', '-Wimplicit-fallthrough',
   '-Wno-missing-field-initializers',
-  # clang reports a deprecated function inside std::stable_sort of libstdc++ 12. g++ still reports our own uses.
-  cpp.get_id() == 'gcc' ? [] : '-Wno-deprecated-declarations',
+  # Debian's Abseil includes <ciso646>, which has a #warning.
+  '-Wno-cpp',
   '-fno-strict-aliasing',
   # Lines for backtraces; all that a debugger could show costs a quarter of the build's time.
   is_quick ? '-g1' : [],

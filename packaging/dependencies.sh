@@ -7,13 +7,15 @@ library_packages=(
   'libboost-dev|libboost1.81-dev|libboost1.88-dev' libprotobuf-dev libabsl-dev libnghttp2-dev zlib1g-dev libc-ares-dev
   liblmdb-dev libssl-dev libxxhash-dev nlohmann-json3-dev libyaml-dev libcrypt-dev libjemalloc-dev libzstd-dev)
 product_packages=(g++ meson ninja-build python3 'pkgconf|pkg-config' protobuf-compiler "${library_packages[@]}")
-clang_packages=(clang-19 lld-19 libclang-rt-19-dev llvm-19)
+clang_packages=(clang-22 lld-22 libclang-rt-22-dev llvm-22)
 hunt_packages=("${clang_packages[@]}" doctest-dev libmimalloc-dev)
 # These are optional. A test that lacks one is skipped.
-test_packages=(etcd-client libgrpc++-dev protobuf-compiler-grpc git curl strace procps openssl python3-grpcio
-  python3-protobuf valgrind iproute2)
-deep_packages=("${clang_packages[@]}" clang-tidy-19 debhelper systemd jq libcurl4-openssl-dev gdb
+test_packages=(etcd-client libgrpc++-dev protobuf-compiler-grpc git curl strace procps openssl valgrind iproute2)
+deep_packages=("${clang_packages[@]}" clang-tidy-22 debhelper systemd jq libcurl4-openssl-dev gdb
   chromium libnss3-tools eslint rumur python3-venv)
+
+# From PyPI, for the tests that call gRPC from Python.
+grpc_modules=(grpcio==1.86.1 protobuf==7.37.1)
 
 as_root() { if [[ $EUID == 0 ]]; then "$@"; else sudo "$@"; fi; }
 is_root_without_password() { [[ $EUID == 0 ]] || sudo -n true 2>/dev/null; }
@@ -93,6 +95,21 @@ want_etcd() {
     say "dev: going on without Debian's etcd. Comparisons use the etcd on the path, or are skipped"
 }
 
+# Makes a virtual environment, and makes it again if the requirements or the version of Python have changed.
+pip_install() {  # DIRECTORY REQUIREMENT...
+  local stamp=$1/.installed state
+  state="$(python3 --version) ${*:2}"
+  [[ ! -f $stamp || $(<"$stamp") != "$state" ]] || return 0
+  say "dev: installing ${*:2}"
+  python3 -m venv --clear "$1" &&
+    "$1/bin/python" -m pip install --quiet --disable-pip-version-check --retries 1 "${@:2}" &&
+    printf '%s' "$state" >"$stamp"
+}
+
+want_grpc_modules() {
+  is_docs_test || pip_install build/grpc "${grpc_modules[@]}" || say "dev: going on without gRPC for Python"
+}
+
 want_nginx() {
   [[ -x build/nginx/usr/sbin/nginx ]] || unpack nginx build/nginx || say "dev: going on without nginx"
 }
@@ -138,14 +155,17 @@ bench_etcd() {
 
 need_product_packages() {  # [PACKAGE...]: and these
   need_packages "${product_packages[@]}" "$@"
+  need_toolchain
   # Only before the first build, or each start would wait for a missing network.
   [[ -f build/gcc/.configured ]] || want_packages ccache etcd-client
 }
 
 need_test_packages() {  # [PACKAGE...]: and these
   need_packages "${product_packages[@]}" doctest-dev "$@"
+  need_toolchain
   want_packages ccache "${test_packages[@]}"
   want_etcd
+  want_grpc_modules
 }
 
 # Meson looks for these only when it sets up a directory.

@@ -7,11 +7,9 @@ from pathlib import Path
 PACKAGE_OF_LIBRARY = {
     "absl": "libabsl-dev", "cares": "libc-ares-dev", "crypt": "libcrypt-dev", "crypto": "libssl-dev", "dl": "libc6-dev",
     "jemalloc": "libjemalloc-dev", "lmdb": "liblmdb-dev", "nghttp2": "libnghttp2-dev", "protobuf": "libprotobuf-dev",
-    "ssl": "libssl-dev", "yaml": "libyaml-dev", "z": "zlib1g-dev", "zstd": "libzstd-dev",
-    # libatomic has the source and the notices of the C++ library.
-    "atomic": "libstdc++6", "rt": "libc6-dev"}
-# A link command does not name the compiler's own libraries, and those that consist of headers.
-IMPLICIT_PACKAGES = {"libc6-dev", "libstdc++6", "libboost1.*-dev", "libxxhash-dev", "nlohmann-json3-dev"}
+    "ssl": "libssl-dev", "yaml": "libyaml-dev", "z": "zlib1g-dev", "zstd": "libzstd-dev", "rt": "libc6-dev"}
+# A link command does not name the C library, and those that consist of headers.
+IMPLICIT_PACKAGES = {"libc6-dev", "libboost1.*-dev", "libxxhash-dev", "nlohmann-json3-dev"}
 LICENCES = Path("/usr/share/common-licenses")
 PREFACE = """\
 metastore and metastore-sim contain the libraries below. Each heading names the source package and its version;
@@ -20,6 +18,9 @@ metastore and metastore-sim contain the libraries below. Each heading names the 
 glibc and libxcrypt, and their use here, are covered by the GNU Lesser General Public License, version 2.1 or later. To
 link with changed versions of them, install those and run `./dev release` in MetaStore's sources. If you pass these
 programs on, section 6 of that licence applies: offer the sources of both libraries, and the means to link again.
+
+The programs also contain libstdc++, libgcc and libatomic of GCC, copyright Free Software Foundation, Inc. They are
+covered by the GNU General Public License, version 3, with the GCC Runtime Library Exception, version 3.1.
 """
 
 
@@ -29,7 +30,7 @@ def section(title: str, path: Path) -> str:
 
 def notices(libraries: set[str], root: Path) -> str:
     """`libraries` has names as they follow -l. Their packages are installed or unpacked in `root`."""
-    families = {name.split("_")[0] for name in libraries}
+    families = {name.split("_")[0] for name in libraries} - {"atomic"}
     if unknown := families - PACKAGE_OF_LIBRARY.keys():
         raise SystemExit(f"release: add the packages of these libraries to {__file__}: {', '.join(sorted(unknown))}")
     packages = IMPLICIT_PACKAGES | {PACKAGE_OF_LIBRARY[name] for name in families}

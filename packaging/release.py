@@ -22,6 +22,10 @@ ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 # glibc warns about each function that could load a plugin.
 # src/server/process/static_linking_openssl.cc prevents such loads.
 EXPECTED_WARNING = re.compile(r"(.*: in function .*\n)?.* in statically linked applications requires .*\n")
+# A C++ library that was built for an older glibc refers to these weakly, so a static link would leave them null.
+THREAD_FUNCTIONS = ("cond_broadcast", "cond_destroy", "cond_signal", "cond_wait", "create", "detach", "getspecific",
+                    "join", "key_create", "key_delete", "once", "rwlock_rdlock", "rwlock_unlock", "rwlock_wrlock",
+                    "setspecific")
 
 
 def output_of(*command: str | Path) -> str:
@@ -40,6 +44,7 @@ def link_statically(build: Path, target: str, program: Path) -> set[str]:
     words += output_of("pkg-config", "--static", "--libs-only-l", "libcrypto").split()
     # jemalloc has all forms of operator new in one object. The server replaces one, and the first definition counts.
     words += ["-static-pie", "-s", "-Wl,--allow-multiple-definition"]
+    words += [f"-Wl,-u,pthread_{name}" for name in THREAD_FUNCTIONS]
     linked = subprocess.run(words, cwd=build, stderr=subprocess.PIPE, text=True)
     sys.stderr.write(EXPECTED_WARNING.sub("", linked.stderr))
     if linked.returncode != 0:

@@ -104,8 +104,8 @@ build() {  # BUILD [TARGET...]
   case $1 in
     gcc) configure_tests ;;
     arm64) configure_arm64 ;;
-    asan) require clang++-19 && configure asan "${build_asan[@]}" ;;
-    tsan) require clang++-19 && configure tsan "${build_tsan[@]}" ;;
+    asan) require clang++-22 && configure asan "${build_asan[@]}" ;;
+    tsan) require clang++-22 && configure tsan "${build_tsan[@]}" ;;
   esac && compile "$1" -k 0 "${@:2}"
 }
 
@@ -157,9 +157,9 @@ hashes() {  # DIRECTORY SEEDS OUT [FLAG]
 }
 
 stage_format() {
-  want_packages clang-format-19
-  require clang-format-19
-  formatted_sources | xargs clang-format-19 --dry-run --Werror
+  want_packages clang-format-22
+  require clang-format-22
+  formatted_sources | xargs clang-format-22 --dry-run --Werror
 }
 
 stage_lint_shell() {
@@ -168,21 +168,13 @@ stage_lint_shell() {
   shellcheck -x examples/cpp/run examples/curl/*.sh dev .ci/run tests/{skip,stages.sh} \
     tests/systems/{image,in_debian_13,newest_toolchain} tests/systems/guest/* tests/packaging/{chart,kubectl} \
     packaging/debian/{postinst,postrm,prerm} packaging/prepare_directories \
-    packaging/{arm64_libraries,debian_package,dependencies.sh,install_settings,jobs.sh,root_filesystem}
-}
-
-install_python_linters() {
-  local stamp=build/lint/.installed
-  [[ ! -f $stamp || $(<"$stamp") != "${python_linters[*]}" ]] || return 0
-  want_packages python3-venv
-  python3 -m venv --clear build/lint &&
-    build/lint/bin/python -m pip install --quiet --disable-pip-version-check "${python_linters[@]}" &&
-    printf '%s' "${python_linters[*]}" >"$stamp"
+    packaging/{arm64_libraries,debian_package,dependencies.sh,install_settings,jobs.sh,root_filesystem,toolchain.sh}
 }
 
 stage_lint_python() {
   local python=build/lint/bin/python
-  install_python_linters || skip_stage "it needs ${python_linters[*]}, which could not be installed"
+  pip_install build/lint "${python_linters[@]}" ||
+    skip_stage "it needs ${python_linters[*]}, which could not be installed"
   $python -m ruff check --cache-dir build/lint/ruff .
   $python -m mypy --cache-dir build/lint/mypy
 }
@@ -191,7 +183,7 @@ stage_build_gcc() { build_for gcc tidy unit seeds integration docs; }
 stage_build_all() { build gcc "${all_targets[@]}"; }
 
 stage_clang_tidy() {
-  require clang-tidy-19
+  require clang-tidy-22
   stage_build_all
   tests/run.py tests/tidy/clang_tidy.py build/gcc "$JOBS"
 }
@@ -201,7 +193,7 @@ stage_tidy() { tests_in gcc tidy; }
 stage_unit() { ulimit -Sn 1024 && tests_in gcc unit; }
 stage_build_asan() { build asan; }
 stage_unit_asan() { tests_in asan unit; }
-stage_fuzz() { require clang++-19; check fuzzing command_fuzz 10; }
+stage_fuzz() { require clang++-22; check fuzzing command_fuzz 10; }
 # Another compiler and another level of optimisation at once.
 stage_equal_hashes() {
   build gcc $simulator

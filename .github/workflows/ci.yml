@@ -27,7 +27,13 @@ jobs:
         with:
           go-version-file: tests/bench/etcd/go.mod
           cache-dependency-path: '**/go.sum'
-      - uses: azure/setup-helm@v4
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: 25}
+      - uses: actions/setup-node@v5
+        with: {node-version: 26}
+      # ./dev fetches GCC, Python and Helm with it.
+      - uses: mamba-org/setup-micromamba@v2
+        with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
       - uses: actions/cache@v4
         with:
           path: |
@@ -40,7 +46,9 @@ jobs:
         run: |
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
           apt-get update
-          apt-get install -y --no-install-recommends default-jdk-headless maven npm postgresql tzdata
+          apt-get install -y --no-install-recommends maven postgresql tzdata
+          mvn -q dependency:unpack -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=/opt
+          echo /opt/apache-maven-3.10.3/bin >>"$GITHUB_PATH"
       # Docker mounts it with noexec, and the tests would then use the slower disk.
       - run: mount -o remount,exec /dev/shm
       - run: .ci/run

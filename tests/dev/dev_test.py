@@ -8,13 +8,14 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 import unittest
 
 from tests import ROOT
 from tests.leftovers import temporary_directory
 from tests.namespaces import unshared
 
-TOOLS = ["awk", "basename", "bash", "cat", "dirname", "env", "find", "grep", "ln", "mkdir", "nproc", "python3", "sed",
+TOOLS = ["awk", "basename", "bash", "cat", "dirname", "chmod", "env", "find", "grep", "ln", "mkdir", "nproc", "rm", "sed",
          "tail", "tee", "tr", "xargs"]
 LOGGED = '#!/usr/bin/env bash\necho "$(basename "$0") $*" >>"$LOG"\n'
 STAND_INS = {
@@ -23,7 +24,10 @@ STAND_INS = {
                   '  [[ " ${MISSING:-} " == *" $name "* ]] || printf "installed=%s " "$name"\n'
                   'done\n[[ -z ${MISSING:-} ]]\n',
     "apt-get": LOGGED + '[[ $1 != -s ]] || printf "Inst %s\\n${REMOVED:-}" "${@: -1}"\n',
-    "clang-format-19": LOGGED,
+    "clang-format-22": LOGGED,
+    "g++": '#!/usr/bin/env bash\necho "${GCC:-16.1.0}"\n',
+    "python3": f'#!/usr/bin/env bash\n[[ $2 != *version_info* ]] || exit "${{IS_PYTHON_OLD:-0}}"\n'
+               f'exec {sys.executable} "$@"\n',
     "meson": LOGGED + 'for word in "$@"; do [[ $word != build/* ]] || mkdir -p "$word"; done\n',
     "ninja": LOGGED + 'echo "ninja: no work to do."\n',
 }
@@ -40,9 +44,11 @@ class Dev(unittest.TestCase):
             self.stand_in(os.path.join("bin", name), text)
         for name in ("packaging", "src", "tests"):
             os.makedirs(os.path.join(self.folder, name))
-        for name in ("dev", "packaging/dependencies.sh", "packaging/jobs.sh", "tests/stages.sh"):
+        for name in ("dev", "packaging/dependencies.sh", "packaging/jobs.sh", "packaging/toolchain.sh",
+                     "tests/stages.sh"):
             self.stand_in(name, (ROOT / name).read_text(encoding="utf-8"))
         self.stand_in("build/etcd/usr/bin/etcd", "#!/usr/bin/env bash\n")
+        self.add_to_stages("want_grpc_modules() { :; }\n")
 
     def stand_in(self, name, text):
         path = os.path.join(self.folder, name)
@@ -73,56 +79,71 @@ class Dev(unittest.TestCase):
 
     def test_apt_is_not_called_when_nothing_is_missing(self):
         status, _, calls = self.dev("fix")
-        self.assertEqual((status, calls), (0, ["clang-format-19 -i"]))
+        self.assertEqual((status, calls), (0, ["clang-format-22 -i"]))
 
     @unittest.skipUnless(os.geteuid() == 0, "it needs root")
     def test_what_is_missing_is_installed_after_apt_was_asked_what_it_would_do(self):
-        status, _, calls = self.dev("fix", MISSING="clang-format-19")
-        install = "install -y --no-install-recommends clang-format-19"
+        status, _, calls = self.dev("fix", MISSING="clang-format-22")
+        install = "install -y --no-install-recommends clang-format-22"
         self.assertEqual(status, 0)
         self.assertEqual(calls[:3], ["apt-get update -qq", f"apt-get -s {install}", f"apt-get {install}"])
 
     @unittest.skipUnless(os.geteuid() == 0, "it needs root")
     def test_nothing_is_installed_if_a_package_would_be_removed(self):
-        status, output, calls = self.dev("fix", MISSING="clang-format-19", REMOVED="Remv vim [2:9.0]\n")
+        status, output, calls = self.dev("fix", MISSING="clang-format-22", REMOVED="Remv vim [2:9.0]\n")
         self.assertEqual(status, 1)
-        self.assertIn("apt would remove vim to install clang-format-19", output)
+        self.assertIn("apt would remove vim to install clang-format-22", output)
         self.assertFalse([call for call in calls if call.startswith("apt-get install")])
 
     def test_either_of_two_packages_will_do(self):
         self.assertIn("meson setup", self.dev("build", MISSING="libboost-dev")[2][0])
 
+    def test_an_older_compiler_or_python_is_named_before_anything_is_built(self):
+        for environment, needed in ({"GCC": "14"}, "GCC 16"), ({"IS_PYTHON_OLD": "1"}, "Python 3.15"):
+            status, output, calls = self.dev("run", **environment)
+            self.assertEqual((status, calls), (1, []))
+            self.assertIn(f"MetaStore needs {needed}", output)
+
+    def test_micromamba_fetches_a_newer_compiler_once(self):
+        self.stand_in("bin/micromamba", LOGGED)
+        machine = os.uname().machine
+        self.stand_in(f"build/toolchain/{machine}/bin/{machine}-conda-linux-gnu-g++", "#!/bin/sh\necho 16\n")
+        self.assertRegex(self.dev("build", GCC="12")[2][0], "^micromamba create .*gxx.*>=16$")
+        self.assertNotIn("micromamba", str(self.dev("build", GCC="12")[2]))
+
     def test_without_root_and_sudo_the_line_is_printed(self):
-        status, output, calls = self.dev("fix", as_nobody=True, MISSING="clang-format-19")
+        status, output, calls = self.dev("fix", as_nobody=True, MISSING="clang-format-22")
         self.assertEqual((status, calls), (1, []))
-        self.assertIn("apt-get update && apt-get install -y --no-install-recommends clang-format-19\n", output)
+        self.assertIn("apt-get update && apt-get install -y --no-install-recommends clang-format-22\n", output)
 
     def test_without_root_sudo_is_used(self):
         self.stand_in("bin/sudo", LOGGED + 'exec "$@"\n')
-        status, _, calls = self.dev("fix", as_nobody=True, MISSING="clang-format-19")
+        status, _, calls = self.dev("fix", as_nobody=True, MISSING="clang-format-22")
         self.assertEqual(status, 0)
         self.assertEqual(calls[:2], ["sudo apt-get update -qq", "apt-get update -qq"])
         self.assertIn("sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "
-                      "clang-format-19", calls)
+                      "clang-format-22", calls)
 
     def test_without_dpkg_missing_tools_are_named_and_the_others_used(self):
         os.remove(os.path.join(self.tools, "dpkg-query"))
+        os.remove(os.path.join(self.tools, "g++"))
         status, output, calls = self.dev("run")
         self.assertEqual((status, calls), (1, []))
         self.assertIn("please install g++ pkg-config protoc.", output)
-        for name in ("bin/g++", "bin/pkg-config", "bin/protoc", "build/gcc/src/metastore"):
+        self.stand_in("bin/g++", STAND_INS["g++"])
+        for name in ("bin/pkg-config", "bin/protoc", "build/gcc/src/metastore"):
             self.stand_in(name, LOGGED)
         status, _, calls = self.dev("run")
         self.assertEqual((status, calls[-1]), (0, "metastore --console"))
 
     def test_a_linter_that_cannot_be_installed_is_a_skip_and_in_ci_a_failure(self):
-        for tool in ("clang-format-19", "python3"):
-            os.remove(os.path.join(self.tools, tool))
+        os.remove(os.path.join(self.tools, "clang-format-22"))
+        self.stand_in("bin/python3", "#!/usr/bin/env bash\n[[ $1 != -m ]]\n")
         self.stand_in("bin/apt-get", "#!/usr/bin/env bash\nexit 100\n")
         self.add_to_stages("verify_stages=(format lint_shell lint_python unit)\n"
                            "stage_unit() { check one true; }\n")
         for ci, expected in ("", (0, "1 passed, 0 failed, 3 skipped")), ("true", (1, "1 passed, 3 failed, 0 skipped")):
-            status, output, _ = self.dev("verify", MISSING="clang-format-19", CI=ci)
+            status, output, _ = self.dev("verify", MISSING="clang-format-22", CI=ci)
             self.assertEqual(status, expected[0], output)
             self.assertIn(expected[1], output)
 
@@ -146,7 +167,7 @@ class Dev(unittest.TestCase):
         shutil.rmtree(os.path.join(self.folder, "build"))
         self.stand_in("bin/apt-get", "#!/usr/bin/env bash\nexit 100\n")
         self.add_to_stages("stage_unit() { check one true; }\n")
-        status, output, _ = self.dev("test", "unit", "models", "unit_asan", MISSING="valgrind strace rumur clang-19")
+        status, output, _ = self.dev("test", "unit", "models", "unit_asan", MISSING="valgrind strace rumur clang-22")
         self.assertEqual(status, 0, output)
         for words in "without Debian's etcd", "models: it needs rumur", "1 passed, 0 failed, 2 skipped":
             self.assertIn(words, output)
@@ -228,7 +249,7 @@ class Dev(unittest.TestCase):
 
     def test_the_server_needs_no_compiler_of_the_tests(self):
         self.stand_in("build/gcc/src/metastore", '#!/usr/bin/env bash\necho "member $*"\n')
-        status, output, calls = self.dev("run", "--name", "a", MISSING="clang-19 libgrpc++-dev doctest-dev")
+        status, output, calls = self.dev("run", "--name", "a", MISSING="clang-22 libgrpc++-dev doctest-dev")
         self.assertEqual(status, 0)
         self.assertFalse([call for call in calls if call.startswith("apt-get")])
         self.assertIn("-Dpart=product", calls[0])
@@ -293,7 +314,7 @@ class Dev(unittest.TestCase):
         self.assertRegex(calls[-1], "^gdb .* build/debug/src/sim/metastore-sim replay trace --break 28$")
 
     def test_the_quick_tests_need_no_package_of_the_deep_ones(self):
-        missing = "clang-19 clang-tidy-19 libclang-rt-19-dev"
+        missing = "clang-22 clang-tidy-22 libclang-rt-22-dev"
         self.assertFalse([call for call in self.dev("build", MISSING=missing)[2] if call.startswith("apt-get")])
 
     def test_each_listed_stage_has_a_function(self):

@@ -48,11 +48,11 @@ def main() -> int:
                                  env=os.environ | {"LLVM_PROFILE_FILE": f"{folder}/%m.profraw"})
         if status not in (0, 1):
             return status
-        subprocess.check_call(["llvm-profdata-19", "merge", "-o", profile, *Path(folder).iterdir()])
+        subprocess.check_call(["llvm-profdata-22", "merge", "-o", profile, *Path(folder).iterdir()])
     inputs = [simulator, f"--instr-profile={profile}", f"--ignore-filename-regex={NOT_THE_PURE_PRODUCT}", SOURCES]
-    print(table(subprocess.check_output(["llvm-cov-19", "export", "--summary-only", *inputs], text=True)))
+    print(table(subprocess.check_output(["llvm-cov-22", "export", "--summary-only", *inputs], text=True)))
     shutil.rmtree(page, ignore_errors=True)
-    subprocess.check_call(["llvm-cov-19", "show", "--format=html", "--show-instantiations=false",
+    subprocess.check_call(["llvm-cov-22", "show", "--format=html", "--show-instantiations=false",
                            "--show-directory-coverage", f"--output-dir={page}", *inputs])
     print(f"The lines: {page}/index.html", flush=True)
     print(missing_pairs([drawn_features(simulator, seed) for seed in range(1, PLANS + 1)]))

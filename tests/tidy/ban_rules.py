@@ -23,7 +23,6 @@ BANNED = [
      r"atomic\w*|future|promise|async|call_once|once_flag|barrier|latch|\w+_semaphore)\b|\bthread_local\b",
      "port::Worker: one thread steps the core"),
     ("coroutines", r"\bco_(await|yield|return)\b", "an Input and a later step"),
-    ("copy", r"\branges::copy(_n)?\b", "std::copy_n or BytesView::copy: GCC 12 copies constant bytes one by one"),
     ("exceptions", r"\b(throw|try|catch)\b", "Result, or ASSERT for our own bugs"),
     ("float", r"\b(float|double)\b", "integers: rounding differs between builds"),
     ("closures", r"\bstd::(move_only_)?function\b", "an effect, a port or a template parameter"),

@@ -16,8 +16,9 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 PASSED = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "metastore/clang-tidy")
-COMMAND = ["clang-tidy-19", "-quiet", "-extra-arg=-Wno-unknown-warning-option",
-           "-extra-arg=-Wno-unused-command-line-argument"]
+GCC = Path(subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True)).parent
+COMMAND = ["clang-tidy-22", "-quiet", "-extra-arg=-Wno-unknown-warning-option",
+           "-extra-arg=-Wno-unused-command-line-argument", f"-extra-arg=--gcc-install-dir={GCC}"]
 
 
 def digest(text: bytes) -> str:

@@ -16,7 +16,7 @@ def compiled(folder, name, source):
     base = os.path.join(folder, name)
     with open(base + ".cc", "w", encoding="utf-8") as file:
         file.write(source)
-    subprocess.run(COMPILER + ["-std=c++20", "-O2", "-fPIC", "-c", base + ".cc", "-o", base + ".o"], check=True)
+    subprocess.run(COMPILER + ["-std=c++23", "-O2", "-fPIC", "-c", base + ".cc", "-o", base + ".o"], check=True)
     subprocess.run(["ar", "rcs", base + ".a", base + ".o"], check=True)
     return base + ".a"
 

@@ -70,7 +70,6 @@ EXAMPLES = {
         ({"src/storage/log_store.cc": "std::mutex mutex_;\n"}, "one thread steps the core"),
         ({"src/api/gateway.cc": "std::atomic<int> count;\n"}, "one thread steps the core"),
         ({"src/api/gateway.cc": "co_await next;\n"}, "a later step"),
-        ({"src/api/gateway.cc": "std::ranges::copy(piece, buffer);\n"}, "one by one"),
         ({"src/core/kv/txn.cc": "throw 1;\n"}, "Result"),
         ({"src/core/kv/txn.cc": "double rate = 0;\n"}, "integers"),
         ({"src/core/kv/txn.cc": "std::function<void()> done;\n"}, "an effect, a port"),
