@@ -184,7 +184,7 @@ TEST_CASE("a slow upload gets a status only when another one waits for its room"
   member.loop.advance(two_looks);
   member.clients.back()->exchange();
   CHECK(member.inbox.requests.size() == 1);
-  CHECK(read.read(slow.take()).at(0).find("grpc-status=14") != std::string::npos);
+  CHECK(read.read(slow.take()).at(0).contains("grpc-status=14"));
   CHECK(member.causes().at(0).starts_with("a stream is reset: it is the slowest"));
 }
 

@@ -163,7 +163,7 @@ TEST_CASE("other paths and methods of HTTP/1.1 get their statuses") {
   CHECK(answer("GET /").starts_with("HTTP/1.1 404 Not Found\r\n"));
   CHECK(answer("GET /healthy").starts_with("HTTP/1.1 404 Not Found\r\n"));
   CHECK(answer("POST /health").starts_with("HTTP/1.1 405 Method Not Allowed\r\n"));
-  CHECK(answer("DELETE /version").find("Allow: GET, HEAD\r\n") != std::string::npos);
+  CHECK(answer("DELETE /version").contains("Allow: GET, HEAD\r\n"));
   CHECK(member.inbox.requests.empty());
 }
 
@@ -175,7 +175,7 @@ TEST_CASE("pipelined HTTP/1.1 requests are answered in order") {
   member.answer(RequestId(1), Bytes());
   const std::string rest = member.exchange(socket);
   CHECK(rest.find("\"health\"") < rest.find("etcdserver"));
-  CHECK(rest.find("etcdserver") != std::string::npos);
+  CHECK(rest.contains("etcdserver"));
 }
 
 TEST_CASE("the protocol is recognized by the first bytes, however few arrive at a time") {
@@ -332,7 +332,7 @@ TEST_CASE("a shutdown sends GOAWAY to all clients and ends when all answers are 
   CHECK(busy.socket.shut_down);
   CHECK(!member.gateway.is_idle());
   member.answer(RequestId(2), Bytes());
-  CHECK(member.exchange(plain).find("Connection: close\r\n") != std::string::npos);
+  CHECK(member.exchange(plain).contains("Connection: close\r\n"));
   CHECK(plain.shut_down);
   CHECK(member.gateway.is_idle());
   member.loop.advance(Duration::seconds(10));

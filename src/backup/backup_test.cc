@@ -234,7 +234,7 @@ TEST_CASE("of two snapshots only the older one ends, and the newer one has no co
   CHECK(rig.stored_records() == 15);
   REQUIRE(!rig.read_to_end());
   CHECK(load_bytes(rig.file).value().state.store().hash() == hash);
-  CHECK(rig.file.find("k3") == std::string::npos);
+  CHECK(!rig.file.contains("k3"));
 }
 
 TEST_CASE("calls beyond the limit are refused until a client leaves") {

@@ -104,7 +104,7 @@ bool AbsentSetting::asks_for_nothing() const {
   constexpr std::array<std::string_view, 5> yes = {"1", "t", "T", "TRUE", "True"};
   const auto& same = flag->idle == "true" ? yes : no;
   const bool is_set = flag->is_boolean && !flag->idle.empty();
-  return is_set && std::find(same.begin(), same.end(), value) != same.end();
+  return is_set && std::ranges::contains(same, value);
 }
 
 }  // namespace metastore::cli

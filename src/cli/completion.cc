@@ -43,7 +43,7 @@ std::string candidate_line(std::string_view typed, std::string_view candidate, s
 
 std::string value_lines(const Program& program, const FlagRow& flag, std::string_view typed) {
   for (const char* path : {"FILE", "DIR", "PATH"}) {
-    if (flag.placeholder.find(path) != std::string_view::npos) return "/\n";
+    if (flag.placeholder.contains(path)) return "/\n";
   }
   std::string lines;
   for (const std::string_view one : program.choices(flag)) lines += candidate_line(typed, one);
@@ -85,7 +85,7 @@ std::string completions(const Program& program, std::vector<std::string_view> wo
     for (const CommandRow* row : inner) lines += candidate_line(typed, row->last_word(), row->summary);
     return lines;
   }
-  if (const FlagWord flag(command, typed); flag.row != nullptr && typed.find('=') != std::string_view::npos)
+  if (const FlagWord flag(command, typed); flag.row != nullptr && typed.contains('='))
     return value_lines(program, *flag.row, *flag.value);
   for (const FlagRow* row : flags_of(command)) {
     if (!row->help.empty() && (inner.empty() || command.name.empty()))

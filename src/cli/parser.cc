@@ -98,7 +98,7 @@ class Parser {
     std::vector<std::string_view> inner;
     for (const CommandRow* row : arguments_.program.commands_in(command_)) inner.push_back(row->last_word());
     const std::size_t wanted = command_.operands.starts_with('[') ? 0 : split(command_.operands, ' ').size();
-    const bool repeats = command_.operands.find("...") != std::string_view::npos;
+    const bool repeats = command_.operands.contains("...");
     if (!inner.empty()) {
       operands.empty() ? arguments_.refuse("name a command: " + alternatives(inner))
                        : refuse_command(arguments_, operands[0]);

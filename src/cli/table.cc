@@ -446,7 +446,7 @@ const CommandRow& Program::command(std::string_view wanted) const {
 std::vector<std::string_view> Program::choices(const FlagRow& flag) const {
   if (flag.kind == ValueKind::profile) return profiles;
   if (flag.is_boolean()) return {"true", "false"};
-  return split(flag.placeholder.find('|') == std::string_view::npos ? "" : flag.placeholder, '|');
+  return split(!flag.placeholder.contains('|') ? "" : flag.placeholder, '|');
 }
 
 std::span<const FlagRow> member_flags() { return rows::member; }

@@ -32,7 +32,7 @@ void ElectionQuestion::see(const Scene& scene) {
     reign.leader == scene.member ? see_leader(scene, reign) : see_follower(scene, reign, view, has_lost);
     const std::vector<MemberId>& voters = raft.conf_state().voters;
     // A member that joins knows no voters at first.
-    if (has_lost && !voters.empty() && std::ranges::find(voters, reign.leader) == voters.end())
+    if (has_lost && !voters.empty() && !std::ranges::contains(voters, reign.leader))
       add_clue(reign, Cause::removed, scene, reign.name + " was removed from the cluster");
     if (has_lost) view.lost = scene.at.wall;
   }

@@ -96,7 +96,7 @@ std::optional<ErrorCode> Authenticator::take_password(ClientRequest request, con
     return std::nullopt;
   }
   if (asked.password.size() > password_bytes_max) return ErrorCode::password_too_long;
-  if (asked.password.find('\0') != BytesView::npos) return ErrorCode::password_has_zero;
+  if (asked.password.contains('\0')) return ErrorCode::password_has_zero;
   if (!has_room()) return ErrorCode::too_many_requests;
   queue_.add(std::to_string(request.id.value()), HashPassword{std::string(asked.password), draw_bytes(loop_)},
              request.id);

@@ -37,7 +37,7 @@ std::string HashesOpenssl::hash_password(const std::string& password, BytesView 
 
 bool HashesOpenssl::matches(const std::string& password, const std::string& hash) const {
   // libcrypt also knows weaker methods, and would end the password at a zero byte.
-  if (!hash.starts_with("$2") || password.find('\0') != std::string::npos) return false;
+  if (!hash.starts_with("$2") || password.contains('\0')) return false;
   const std::string computed = crypt_with(password, hash.c_str());
   return computed.size() == hash.size() && CRYPTO_memcmp(computed.data(), hash.data(), hash.size()) == 0;
 }

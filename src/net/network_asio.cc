@@ -122,7 +122,7 @@ class Connecting : public std::enable_shared_from_this<Connecting> {
   const address* next_address() const {
     const address* next = nullptr;
     for (const address& known : lookup_->addresses()) {
-      if (std::find(tried_.begin(), tried_.end(), known) != tried_.end()) continue;
+      if (std::ranges::contains(tried_, known)) continue;
       if (tried_.empty() || known.is_v6() != tried_.back().is_v6()) return &known;
       if (next == nullptr) next = &known;
     }

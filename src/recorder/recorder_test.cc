@@ -233,7 +233,7 @@ TEST_CASE("an entry is found by its index and term, also after it was replaced o
   CHECK(log.find(LogIndex(4), Term(2)).error() == "the log lacks entry 4 of term 2");
   LogEntries damaged(files, {});
   files.contents[segment][500'000] = 'x';
-  CHECK(damaged.find(LogIndex(9), Term(1)).error().find("is damaged at offset") != std::string::npos);
+  CHECK(damaged.find(LogIndex(9), Term(1)).error().contains("is damaged at offset"));
 }
 
 TEST_CASE("a flipped bit is found in every byte of a file") {

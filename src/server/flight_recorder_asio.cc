@@ -65,7 +65,7 @@ port::StorageStatus FlightRecorder::start(LocalMember& member, storage::PosixFil
   const std::uint64_t bytes_max = wanted.value();
   for (const auto& entry : std::filesystem::directory_iterator(path, error)) {
     const std::string name = entry.path().filename();
-    const bool is_interrupted_copy = name.starts_with("kept-") && name.find(".partial-") != std::string::npos;
+    const bool is_interrupted_copy = name.starts_with("kept-") && name.contains(".partial-");
     if (is_interrupted_copy) std::filesystem::remove_all(entry, error);
     if (error) return port::StorageError{"cannot remove " + entry.path().string() + ": " + error.message()};
   }

@@ -200,7 +200,7 @@ TEST_CASE_FIXTURE(Fixture, "a new member serves at once, and keeps acknowledged 
   client.get("a");
   run_until_answered(client);
   REQUIRE(client.results.size() == 1);
-  CHECK(client.results[0].message.view().find("\12\1a\20\2\30\2\40\1\52\0011") != BytesView::npos);
+  CHECK(client.results[0].message.view().contains("\12\1a\20\2\30\2\40\1\52\0011"));
   CHECK(lines.count("restarting a member") == 1);
   CHECK(lines.count("ready to serve client requests") == 2);
 }
@@ -340,7 +340,7 @@ TEST_CASE_FIXTURE(Fixture, "a member destroyed under load keeps all acknowledged
   run_until_answered(client);
   REQUIRE(client.results.size() == acknowledged.size());
   for (const api::CallResult& result : client.results) {
-    CHECK(result.message.view().find(std::string(100, 'v')) != BytesView::npos);
+    CHECK(result.message.view().contains(std::string(100, 'v')));
   }
 }
 

@@ -65,11 +65,11 @@ TEST_CASE("the scrub finds segments that are gone, cut or zeroed") {
   const std::string path = path_in(wal_directory, file_name(member.log_store->extent().segments[1]));
   std::string& bytes = member.files.contents.at(path);
   bytes.resize(bytes.size() - 8);
-  CHECK(member.pass().find(path) != std::string::npos);
+  CHECK(member.pass().contains(path));
   bytes.assign(bytes.size(), '\0');
-  CHECK(member.pass().find("checksum does not match") != std::string::npos);
+  CHECK(member.pass().contains("checksum does not match"));
   member.files.contents.erase(path);
-  CHECK(member.pass().find("the file is gone") != std::string::npos);
+  CHECK(member.pass().contains("the file is gone"));
   CHECK(member.scrub->finding()->kind == port::StorageError::Kind::damage);
 }
 

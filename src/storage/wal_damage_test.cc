@@ -19,7 +19,7 @@ TEST_CASE("a byte flipped before the last batch is refused, with file and offset
   const std::size_t last_begin = written.ends[written.ends.size() - 2];
   std::size_t frame_begin = 0;
   const auto named = [](const std::string& message, std::size_t offset) {
-    return message.find(first_segment + " at offset " + std::to_string(offset) + ":") != std::string::npos;
+    return message.contains(first_segment + " at offset " + std::to_string(offset) + ":");
   };
   for (std::size_t at = 0; at < last_begin; ++at) {
     while (frame_begin + decode_frame(BytesView(written.bytes).substr(frame_begin)).value().size <= at) {
@@ -60,7 +60,7 @@ TEST_CASE("a segment that is larger than the window is read whole, and its damag
     for (const std::size_t byte : {0, 2, 100}) {
       std::string flipped = written.bytes + zeros;
       flipped[written.ends[batch] + byte] ^= 16;
-      CHECK(written.refusal_of(flipped).find("at offset " + std::to_string(written.ends[batch])) != std::string::npos);
+      CHECK(written.refusal_of(flipped).contains("at offset " + std::to_string(written.ends[batch])));
     }
   }
 }
@@ -86,10 +86,9 @@ void check_flips_of_last_batch(Written& written) {
         written.files.contents[first_segment] = flipped;
         EnginesMemory engines;
         const port::StorageResult<Recovery> recovery = recover(written.files, engines, Limits{}, new_member());
-        const bool is_right =
-            recovery ? same(recovery.value().recovered.log, written.states.back())
-                     : recovery.error().message().find(first_segment + " at offset ") != std::string::npos &&
-                           written.files.contents[first_segment] == flipped;
+        const bool is_right = recovery ? same(recovery.value().recovered.log, written.states.back())
+                                       : recovery.error().message().contains(first_segment + " at offset ") &&
+                                             written.files.contents[first_segment] == flipped;
         if (is_right) continue;
         FAIL_CHECK("byte " << at - begin << " of the batch at " << begin << ", bit " << bit << ", zeros " << zeros
                            << ": " << (recovery ? "entries or votes are lost" : recovery.error().message()));
@@ -193,7 +192,7 @@ TEST_CASE("a hole before a later batch is not a torn tail") {
     std::string holed = written.bytes;
     const std::size_t size = written.ends[batch + 1] - written.ends[batch];
     holed.replace(written.ends[batch], size, size, '\0');
-    CHECK(written.refusal_of(holed).find("at offset " + std::to_string(written.ends[batch])) != std::string::npos);
+    CHECK(written.refusal_of(holed).contains("at offset " + std::to_string(written.ends[batch])));
   }
 }
 
@@ -213,12 +212,12 @@ TEST_CASE("damage in an earlier segment, or a missing segment, is refused") {
   REQUIRE(whole.size() > 100);
   for (std::size_t cut = 0; cut < whole.size(); ++cut) {
     second = whole.substr(0, cut);
-    CHECK(refusal_in(files).find("0000000000000001-0000000000000002.wal") != std::string::npos);
+    CHECK(refusal_in(files).contains("0000000000000001-0000000000000002.wal"));
     second.resize(whole.size());
-    if (second != whole) CHECK(refusal_in(files).find("0000000000000001-0000000000000002.wal") != std::string::npos);
+    if (second != whole) CHECK(refusal_in(files).contains("0000000000000001-0000000000000002.wal"));
   }
   REQUIRE(files.remove("member/wal/0000000000000001-0000000000000002.wal").ok());
-  CHECK(refusal_in(files).find("gap") != std::string::npos);
+  CHECK(refusal_in(files).contains("gap"));
   files.contents["member/wal/0000000000000001-0000000000000002.wal"] = whole;
   CHECK(refusal_in(files).empty());
 }
@@ -228,9 +227,9 @@ TEST_CASE("a log that has lost the batch that it was made with is damaged, thoug
   std::string& segment = written.files.contents["member/wal/0000000000000000-0000000000000000.wal"];
   const std::string whole = segment.substr(0, written.ends.front());
   segment = whole.substr(0, whole.size() - 8) + std::string(8, '\0');
-  CHECK(refusal_in(written.files).find("the log's first batch was durable") != std::string::npos);
+  CHECK(refusal_in(written.files).contains("the log's first batch was durable"));
   segment.resize(64);  // Only the head.
-  CHECK(refusal_in(written.files).find("it has lost its first entries") != std::string::npos);
+  CHECK(refusal_in(written.files).contains("it has lost its first entries"));
   segment = whole;
   CHECK(refusal_in(written.files).empty());
 }

@@ -58,8 +58,8 @@ TEST_CASE("a log of etcd is listed record by record") {
   CHECK(out.substr(0, expected.size()) == expected);
   for (int i = 1; i <= 5; ++i) {
     const std::string put = "put { key: \"key" + std::to_string(i) + "\" value: \"value" + std::to_string(i) + "\" }";
-    CHECK(out.find("entry term=2 index=" + std::to_string(4 + i) + " normal") != std::string::npos);
-    CHECK(out.find(put) != std::string::npos);
+    CHECK(out.contains("entry term=2 index=" + std::to_string(4 + i) + " normal"));
+    CHECK(out.contains(put));
   }
   CHECK(out.ends_with("hard_state term=2 vote=bdae9bbc11dd390d commit=9\n"));
 }
@@ -86,8 +86,8 @@ TEST_CASE("our own log is listed too, from the data directory or from the log's 
                                "88 entry term=1 index=1 normal ";
   const std::string out = dump_of(files);
   CHECK(out.substr(0, expected.size()) == expected);
-  CHECK(out.find("put { key: \"k\" value: \"v\" }") != std::string::npos);
-  CHECK(out.find(" entry term=1 index=2 normal \"\\x00hash\"\n") != std::string::npos);
+  CHECK(out.contains("put { key: \"k\" value: \"v\" }"));
+  CHECK(out.contains(" entry term=1 index=2 normal \"\\x00hash\"\n"));
 
   MemoryFiles log;
   log.contents[first_segment] = files.contents["member/wal/" + first_segment];
@@ -96,14 +96,14 @@ TEST_CASE("our own log is listed too, from the data directory or from the log's 
 
 TEST_CASE("a dump names damage and a torn tail, and says when there is no log") {
   MemoryFiles files;
-  CHECK(dump_of(files).find("no log there") != std::string::npos);
+  CHECK(dump_of(files).contains("no log there"));
   std::string& segment = files.contents["member/wal/" + first_segment];
   segment = etcd_segment();
   segment.resize(segment.size() - 3);
-  CHECK(dump_of(files).find("incomplete at the end: member/wal/" + first_segment + " at offset ") != std::string::npos);
+  CHECK(dump_of(files).contains("incomplete at the end: member/wal/" + first_segment + " at offset "));
   segment = etcd_segment();
   segment[0x100] = '?';
-  CHECK(dump_of(files).find("the log is damaged in member/wal/" + first_segment + " at offset ") != std::string::npos);
+  CHECK(dump_of(files).contains("the log is damaged in member/wal/" + first_segment + " at offset "));
 }
 
 }  // namespace

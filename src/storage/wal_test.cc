@@ -152,7 +152,7 @@ TEST_CASE("a log and a checkpoint that do not fit together are refused by name")
   const std::map<std::string, std::string, std::less<>> whole = files.contents;
   const auto refused = [&](EnginesMemory engines, std::string_view reason) {
     const std::string message = refusal_in(files, std::move(engines));
-    CHECK_MESSAGE(message.find(reason) != std::string::npos, message);
+    CHECK_MESSAGE(message.contains(reason), message);
     CHECK(files.contents == whole);
   };
   refused(engines_at(0), "ends at entry 0, but the log in member/wal begins after entry 4");
@@ -168,7 +168,7 @@ TEST_CASE("a log and a checkpoint that do not fit together are refused by name")
   // No mark covers the entries of the first remaining segment.
   const std::string first = files.list("member/wal").value().front();
   REQUIRE(files.remove("member/wal/" + first).ok());
-  CHECK(refusal_in(files, engines_at(4)).find("member/wal/") != std::string::npos);
+  CHECK(refusal_in(files, engines_at(4)).contains("member/wal/"));
 }
 
 TEST_CASE("segments that the checkpoint covers are not read, but are kept until a mark allows their removal") {
@@ -192,7 +192,7 @@ TEST_CASE("segments that the checkpoint covers are not read, but are kept until 
   };
   // The checkpoint ends at 6 and the log at 7, of which two entries are kept.
   damaged("0000000000000002-0000000000000003.wal");
-  CHECK(refusal_in(files).find("0000000000000002-0000000000000003.wal at offset ") != std::string::npos);
+  CHECK(refusal_in(files).contains("0000000000000002-0000000000000003.wal at offset "));
   Recovery recovery = recover_in(files, limits, 6);
   CHECK(recovery.recovered.log.compacted == raft::Mark{LogIndex(5), Term(2), {}});
   CHECK(recovery.recovered.log.entries == std::vector<raft::Entry>{entry(2, 6, "put"), entry(2, 7, "put")});
@@ -220,25 +220,25 @@ TEST_CASE("foreign and incomplete data directories are refused") {
   MemoryFiles files;
   SUBCASE("etcd's own") {
     files.contents["member/snap/db"] = "bolt";
-    CHECK(refusal_in(files).find("etcd's own") != std::string::npos);
+    CHECK(refusal_in(files).contains("etcd's own"));
     CHECK(files.contents.size() == 1);
   }
   SUBCASE("a log without identity") {
     recover_in(files);
     REQUIRE(files.remove("member/identity").ok());
-    CHECK(refusal_in(files).find("no member/identity") != std::string::npos);
+    CHECK(refusal_in(files).contains("no member/identity"));
   }
   SUBCASE("an identity without log") {
     recover_in(files);
     REQUIRE(files.remove(first_segment).ok());
-    CHECK(refusal_in(files).find("is gone") != std::string::npos);
+    CHECK(refusal_in(files).contains("is gone"));
   }
   SUBCASE("any byte of the identity flipped") {
     recover_in(files);
     const std::string whole = files.contents["member/identity"];
     for (std::size_t at = 0; at < whole.size(); ++at) {
       files.contents["member/identity"][at] = static_cast<char>(whole[at] ^ 1);
-      CHECK(refusal_in(files).find("member/identity is damaged") != std::string::npos);
+      CHECK(refusal_in(files).contains("member/identity is damaged"));
       files.contents["member/identity"] = whole;
     }
     CHECK(refusal_in(files).empty());

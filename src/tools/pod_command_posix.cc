@@ -64,7 +64,7 @@ StorageStatus list_files(const Operands& operands, bool as_json) {
 StorageStatus remove_leftover(const Operands& operands, bool as_json) {
   constexpr std::array marks = {".former-", ".restoring", ".damaged-", ".outdated-", ".removed-", "kept-"};
   const std::string name = fs::path(operands[0]).filename();
-  const auto has = [&](const char* mark) { return name.find(mark) != std::string::npos; };
+  const auto has = [&](const char* mark) { return name.contains(mark); };
   std::error_code error;
   const bool is_backup = (name.ends_with(".db") || name.ends_with(".db.keep") || name.ends_with(".db.vanished") ||
                           has(".db.unfinished-")) &&
@@ -113,7 +113,7 @@ StorageStatus keep_trace(const Operands& operands) {
   if (error) return StorageError{"cannot remove the former copy in " + operands[1] + ": " + error.message()};
   if (::kill(static_cast<pid_t>(process.value()), SIGUSR1) != 0) return storage::failed("signal process", operands[0]);
   constexpr int idle_rounds_max = 200;
-  const auto is_partial = [](const std::string& name) { return name.find(".partial-") != std::string::npos; };
+  const auto is_partial = [](const std::string& name) { return name.contains(".partial-"); };
   for (int idle_rounds = 0; idle_rounds < idle_rounds_max; ::usleep(100'000)) {
     if (ring.value()->exists("kept-signal")) return Done{};
     const auto names = ring.value()->list("");

@@ -118,7 +118,7 @@ void Process::read_output() {
     output_text_.append(bytes.data(), static_cast<std::size_t>(size));
   }
   if (size == 0) throw Broken("the member stopped by itself");
-  ready_ = ready_ || output_text_.find("ready to serve client requests") != std::string::npos;
+  ready_ = ready_ || output_text_.contains("ready to serve client requests");
 }
 
 bool Process::is_ready_within(std::int64_t microseconds) {

@@ -110,7 +110,7 @@ void check_watch(BytesView bytes) {
   PROPERTY(create->prev_kv == theirs.prev_kv());
   PROPERTY(create->fragment == theirs.fragment());
   const auto filters = [&](etcdserverpb::WatchCreateRequest::FilterType filter) {
-    return std::find(theirs.filters().begin(), theirs.filters().end(), filter) != theirs.filters().end();
+    return std::ranges::contains(theirs.filters(), filter);
   };
   PROPERTY(create->no_put == filters(etcdserverpb::WatchCreateRequest::NOPUT));
   PROPERTY(create->no_delete == filters(etcdserverpb::WatchCreateRequest::NODELETE));

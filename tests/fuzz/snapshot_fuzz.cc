@@ -13,7 +13,7 @@ namespace {
 void check(BytesView bytes, std::uint64_t bump) {
   const port::StorageResult<Database> database = load_bytes(bytes, HashCheck::skipped, bump);
   if (!database) {
-    PROPERTY(database.error().message().find('\n') == std::string::npos);
+    PROPERTY(!database.error().message().contains('\n'));
     return;
   }
   kv::Applier& state = *database.value().state.applier;

@@ -27,6 +27,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (chosen[at] == &files.revocations) settings.revocations_file = names[at];
   const auto context = TlsContext::make(settings, files);
   // The error names the file.
-  if (!context) PROPERTY(context.error().find(names[at]) != std::string::npos);
+  if (!context) PROPERTY(context.error().contains(names[at]));
   return 0;
 }

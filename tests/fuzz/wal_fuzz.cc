@@ -25,7 +25,7 @@ std::vector<Record> read(BytesView bytes, std::string& refusal) {
     auto next = reader.next();
     if (!next) {
       refusal = next.error().message();
-      PROPERTY(refusal.find(name) != std::string::npos);
+      PROPERTY(refusal.contains(name));
       return records;
     }
     if (!next.value().has_value()) {

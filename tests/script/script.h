@@ -41,7 +41,7 @@ struct Command {
   /// The words that are not name=value, in order; `fallback` if there are fewer.
   std::string word(std::size_t position, std::string fallback = "") const {
     for (const std::string& word : words) {
-      if (word.find('=') == std::string::npos && position-- == 0) return word;
+      if (!word.contains('=') && position-- == 0) return word;
     }
     return fallback;
   }
@@ -143,7 +143,7 @@ void run(const std::string& path, Execute&& execute) {
     }
     std::string actual = execute(static_cast<const Command&>(command));
     if (!actual.empty() && actual.back() != '\n') actual += '\n';
-    REQUIRE_MESSAGE((actual[0] != '\n' && actual.find("\n\n") == std::string::npos),
+    REQUIRE_MESSAGE((actual[0] != '\n' && !actual.contains("\n\n")),
                     path << ":" << command.line << ": an empty line would end the transcript");
     if (!bless) {
       CHECK_MESSAGE((actual == expected), path << ":" << command.line << ": expected\n"

@@ -231,9 +231,9 @@ TEST_CASE("no input and no effect holds a password or a token") {
     CHECK(error_of({kv::Method::user_add, Bytes::copy_of("\x12\x40 cut secret")}) == ErrorCode::undecodable);
     CHECK(error_of(about_root(kv::Method::user_add, "secret" + std::string(67, 'x'))) == ErrorCode::password_too_long);
     CHECK(error_of(about_root(kv::Method::user_add, std::string("secret") + '\0')) == ErrorCode::password_has_zero);
-    CHECK(member.seen.find("root") != std::string::npos);
-    CHECK(member.seen.find("secret") == std::string::npos);
-    CHECK(member.seen.find(token.substr(0, 16)) == std::string::npos);
+    CHECK(member.seen.contains("root"));
+    CHECK(!member.seen.contains("secret"));
+    CHECK(!member.seen.contains(token.substr(0, 16)));
   }
 }
 

@@ -70,7 +70,7 @@ TEST_CASE("a request with Connection: close, or of HTTP/1.0, ends the connection
     Http1Session session(SessionOptions{});
     CHECK(feed(session, request, 1'000).size() == 1);
     CHECK(!session.is_finished());
-    CHECK(output(session).find("Connection: close\r\n") != std::string::npos);
+    CHECK(output(session).contains("Connection: close\r\n"));
     CHECK(session.is_finished());
     CHECK(feed(session, get_health, 1'000).empty());
   }
@@ -86,7 +86,7 @@ TEST_CASE("a shutdown ends an idle connection at once and a busy one after its a
   busy.begin_shutdown();
   CHECK(!busy.is_finished());
   busy.respond({200, "text/plain", "x"});
-  CHECK(output(busy).find("Connection: close\r\n") != std::string::npos);
+  CHECK(output(busy).contains("Connection: close\r\n"));
   CHECK(busy.is_finished());
 }
 

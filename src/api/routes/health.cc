@@ -9,13 +9,6 @@
 #include "core/base/json_text.h"
 
 namespace metastore::api {
-namespace {
-
-bool contains(const std::vector<std::string_view>& values, std::string_view value) {
-  return std::find(values.begin(), values.end(), value) != values.end();
-}
-
-}  // namespace
 
 std::string_view HealthCheck::name(Check check) {
   switch (check) {
@@ -48,14 +41,14 @@ HealthCheck HealthCheck::begin_health(std::string_view target, const port::Membe
   HealthCheck health;
   health.page_ = "health";
   health.lists_checks_ = false;
-  const bool is_serializable = contains(parameters(target, "serializable"), "true");
+  const bool is_serializable = std::ranges::contains(parameters(target, "serializable"), "true");
   const std::vector<std::string_view> excluded = parameters(target, "exclude");
   const std::vector<std::string> alarms = facts.alarms();
-  const auto alarm =
-      std::find_if(alarms.begin(), alarms.end(), [&](const std::string& name) { return !contains(excluded, name); });
+  const auto alarm = std::find_if(alarms.begin(), alarms.end(),
+                                  [&](const std::string& name) { return !std::ranges::contains(excluded, name); });
   if (alarm != alarms.end()) {
     health.reason_ = "ALARM " + *alarm;
-  } else if (facts.memory().is_crowded() && !contains(excluded, "NOSPACE")) {
+  } else if (facts.memory().is_crowded() && !std::ranges::contains(excluded, "NOSPACE")) {
     health.reason_ = "MEMORY FULL";
   } else if (!is_serializable && !facts.has_leader()) {
     health.reason_ = "RAFT NO LEADER";
@@ -77,9 +70,9 @@ std::optional<HealthCheck> HealthCheck::begin_list(std::string_view page, std::s
   const std::string_view path = path_of(target);
   const std::vector<std::string_view> excluded = parameters(target, "exclude");
   for (const Check check : checks) {
-    if (check == Check::peers && !contains(parameters(target, "include"), name(check))) continue;
+    if (check == Check::peers && !std::ranges::contains(parameters(target, "include"), name(check))) continue;
     const bool is_path = path == std::string(page) + "/" + std::string(name(check));
-    const bool is_included = path == page && !contains(excluded, name(check));
+    const bool is_included = path == page && !std::ranges::contains(excluded, name(check));
     if (is_path || is_included) health.results_.push_back({check, failure_of(check, facts)});
   }
   if (path != page && health.results_.empty()) return std::nullopt;
@@ -89,7 +82,7 @@ std::optional<HealthCheck> HealthCheck::begin_list(std::string_view page, std::s
 std::string HealthCheck::failure_of(Check check, const port::MemberFacts& facts) {
   if (check == Check::data_corruption) {
     const std::vector<std::string> alarms = facts.alarms();
-    const bool is_raised = std::find(alarms.begin(), alarms.end(), "CORRUPT") != alarms.end();
+    const bool is_raised = std::ranges::contains(alarms, "CORRUPT");
     return is_raised ? "alarm activated: CORRUPT" : "";
   }
   if (check == Check::peers) return facts.awaits_peers() ? "not connected to all voters yet" : "";

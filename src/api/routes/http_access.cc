@@ -13,10 +13,10 @@
 namespace metastore::api {
 namespace {
 
-bool has_star(const std::vector<std::string>& list) { return std::ranges::find(list, "*") != list.end(); }
+bool has_star(const std::vector<std::string>& list) { return std::ranges::contains(list, "*"); }
 
 bool is_listed(const std::vector<std::string>& list, std::string_view name) {
-  return name != "*" && std::ranges::find(list, name) != list.end();
+  return name != "*" && std::ranges::contains(list, name);
 }
 
 bool allows_all_hosts(const SessionOptions& options) {
@@ -24,7 +24,7 @@ bool allows_all_hosts(const SessionOptions& options) {
 }
 
 bool header_has(const HttpRequest& request, std::string_view name, std::string_view part) {
-  return request.header(name).value_or("").find(part) != std::string_view::npos;
+  return request.header(name).value_or("").contains(part);
 }
 
 /// "::1" for "[::1]:2379".

@@ -127,7 +127,7 @@ TEST_CASE("a list of hosts without a star holds for all programs and routes") {
 
 TEST_CASE("only an allowed page may use a response") {
   const auto has = [](const SessionOptions& options, const Headers& headers, const std::string& line) {
-    return outcome(options, "OPTIONS /keys/a", "localhost", headers).find(line) != std::string::npos;
+    return outcome(options, "OPTIONS /keys/a", "localhost", headers).contains(line);
   };
   const Headers page = chromium({{"origin", "http://a.example"}});
   const SessionOptions named{.allowed_origins = {"http://a.example"}};

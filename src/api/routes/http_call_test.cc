@@ -104,7 +104,7 @@ TEST_CASE("pipelined JSON requests are answered in order") {
   member.exchange(socket, http_post("/v3/kv/put", "") + http_post("/v3/kv/put", "?") + http_post("/v3/kv/range", ""));
   REQUIRE(member.inbox.requests.size() == 1);
   member.answer(RequestId(1), Bytes());
-  CHECK(member.exchange(socket).find("\r\n\r\n{}HTTP/1.1 400 ") != std::string::npos);
+  CHECK(member.exchange(socket).contains("\r\n\r\n{}HTTP/1.1 400 "));
   CHECK(member.inbox.requests.at(1).method == kv::Method::range);
 }
 
@@ -178,7 +178,7 @@ TEST_CASE("watchers of the key API share a long event, and its id waits for the 
   member.settle();
   const std::string event = "event: put\ndata: {\"mod_revision\":\"7\",\"value\":\"" + encode_base64(value) + "\"}\n";
   CHECK(member.sockets[0]->take().ends_with("\r\n\r\n" + event + "id: 7.1\n\n" + event + "id: 7\n\n"));
-  CHECK(member.sockets[1]->take().find(event + "id: 7.1\n\nevent: error\n") != std::string::npos);
+  CHECK(member.sockets[1]->take().contains(event + "id: 7.1\n\nevent: error\n"));
   CHECK(member.sockets[2]->take().ends_with(event));
 }
 
@@ -229,7 +229,7 @@ TEST_CASE("an object that is too large ends an open HTTP/2 request with an error
   member.exchange(socket,
                   FrameWriter::opening() + FrameWriter().headers(1, head, false) + FrameWriter::data(1, "{}", false));
   CHECK(member.exchange(socket, FrameWriter::data(1, "{" + std::string(10'000, ' '), false))
-            .find("a request is too large") != std::string::npos);
+            .contains("a request is too large"));
 }
 
 }  // namespace

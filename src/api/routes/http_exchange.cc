@@ -32,7 +32,7 @@ std::string clean_target(std::string_view target) {
 /// A proxy may guard a path by its usual spelling. So only pages without data are served under another one. The others
 /// redirect, as in etcd.
 std::optional<HttpResponse> clean_or_redirect(std::string& target) {
-  if (target.find("//") == std::string::npos) return std::nullopt;
+  if (!target.contains("//")) return std::nullopt;
   const std::string former = std::exchange(target, clean_target(target));
   const auto is_under = [&](std::string_view page) { return target.starts_with(page); };
   if (target == former || std::ranges::any_of(std::array{"/health", "/livez", "/readyz", "/version"}, is_under))

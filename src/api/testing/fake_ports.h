@@ -23,7 +23,7 @@ class ManualLoop final : public port::Loop {
   WallTime wall_now() const override { return {}; }
   std::array<std::uint64_t, 2> entropy() override { return {1, 2}; }
   void run_soon(port::Task& task) override {
-    if (std::find(soon_.begin(), soon_.end(), &task) == soon_.end()) soon_.push_back(&task);
+    if (!std::ranges::contains(soon_, &task)) soon_.push_back(&task);
   }
   void run_at(port::Task& task, Instant at) override {
     std::erase_if(later_, [&](const auto& entry) { return entry.second == &task; });

@@ -40,16 +40,15 @@ Result<std::string, std::string_view> parse_host(std::string_view host) {
     host = host.substr(1, host.size() - 2);
     if (const std::size_t at = host.find('%'); at != std::string_view::npos) {
       const std::string_view name = host.substr(std::min(at + zone_mark.size(), host.size()));
-      if (!host.substr(at).starts_with(zone_mark) || name.empty() || name.find('%') != std::string_view::npos)
+      if (!host.substr(at).starts_with(zone_mark) || name.empty() || name.contains('%'))
         return std::string_view("has an invalid zone; write http://[ADDRESS%25INTERFACE]:PORT");
       zone.assign("%").append(name);
       host = host.substr(0, at);
     }
-    if (host.find(':') == std::string_view::npos)
-      return std::string_view("has brackets around something that is not an IPv6 address");
-  } else if (host.find('@') != std::string_view::npos) {
+    if (!host.contains(':')) return std::string_view("has brackets around something that is not an IPv6 address");
+  } else if (host.contains('@')) {
     return std::string_view("has a user name; remove it");
-  } else if (host.find(':') != std::string_view::npos) {
+  } else if (host.contains(':')) {
     return std::string_view("has an IPv6 address without brackets; write http://[ADDRESS]:PORT");
   }
   if (host.empty()) return std::string_view("has no host; write http://HOST:PORT");
@@ -88,7 +87,7 @@ std::string stored_url(std::string_view text) {
 std::string address_text(std::string_view host, int port) {
   std::string text(host);
   if (port == unix_socket_port) return text;
-  const bool is_ipv6 = host.find(':') != std::string_view::npos;
+  const bool is_ipv6 = host.contains(':');
   return (is_ipv6 ? "[" + text + "]" : text) + ":" + std::to_string(port);
 }
 
@@ -100,8 +99,7 @@ std::string certified_host(std::string_view host, int port) {
 
 bool is_address(std::string_view host) {
   // IPv6 addresses are not checked here: listening on a malformed one fails.
-  return host == "localhost" || is_ipv4(host) ||
-         (host.find(':') != std::string_view::npos && has_only(host, "0123456789abcdefABCDEF:."));
+  return host == "localhost" || is_ipv4(host) || (host.contains(':') && has_only(host, "0123456789abcdefABCDEF:."));
 }
 
 Result<Url, std::string> parse_url(std::string_view text) {
@@ -116,7 +114,7 @@ Result<Url, std::string> parse_url(std::string_view text) {
   const bool has_slashes = rest.starts_with("//");
   if (has_slashes) rest.remove_prefix(2);
   if (scheme == "unix" || scheme == "unixs") {
-    if (rest.empty() || rest.find('\0') != std::string_view::npos) return wrong("has no path; write unix:///PATH");
+    if (rest.empty() || rest.contains('\0')) return wrong("has no path; write unix:///PATH");
     if (rest.size() > socket_path_bytes_max)
       return wrong("has a path of more than 107 bytes, which no socket can have");
     return Url{scheme, std::string(rest), unix_socket_port};
@@ -125,7 +123,7 @@ Result<Url, std::string> parse_url(std::string_view text) {
   if (scheme != "http" && scheme != "https") return wrong("has a scheme other than http, https, unix or unixs");
 
   rest = rest.substr(0, rest.find_first_of("?#"));
-  if (rest.find('/') != std::string_view::npos) return wrong("has text after its port; remove it");
+  if (rest.contains('/')) return wrong("has text after its port; remove it");
   const std::size_t colon = rest.rfind(':');
   if (colon == std::string_view::npos || rest.ends_with(']')) return wrong("has no port; write http://HOST:PORT");
   const auto port = colon + 1 == rest.size() ? 0 : to_integer<std::uint16_t>(rest.substr(colon + 1));

@@ -41,7 +41,7 @@ TEST_CASE("a command contains the received bytes unchanged, unknown fields inclu
       "a"
       "\xa0\x38\x05"};
   const Bytes command = encode_command(first_id + 7, Method::put, received);
-  CHECK(command.view().find(received) != BytesView::npos);
+  CHECK(command.view().contains(received));
   const std::optional<Command> decoded = decode_command(command.view());
   REQUIRE(decoded.has_value());
   CHECK(decoded->id == first_id + 7);

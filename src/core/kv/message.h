@@ -33,7 +33,7 @@ std::uint64_t to_varint(Value value) {
   }
 }
 
-// g++ 12 believes that InlinedVector's destructor reads a capacity that was never set.
+// g++ believes that InlinedVector's destructor reads a capacity that was never set.
 #pragma GCC diagnostic push
 #ifndef __clang__
 #pragma GCC diagnostic ignored "-Wmaybe-uninitialized"

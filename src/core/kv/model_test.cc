@@ -45,8 +45,7 @@ struct Touched {
   std::vector<std::pair<std::string, std::string>> deletes;
 
   bool has(const std::string& key) const {
-    return std::find(puts.begin(), puts.end(), key) != puts.end() ||
-           std::any_of(deletes.begin(), deletes.end(), [&](const auto& deleted) {
+    return std::ranges::contains(puts, key) || std::any_of(deletes.begin(), deletes.end(), [&](const auto& deleted) {
              // An end of "\0" is smaller than every key, so the range is empty.
              return deleted.second.empty() ? key == deleted.first : key >= deleted.first && key < deleted.second;
            });

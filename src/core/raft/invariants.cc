@@ -41,11 +41,11 @@ void check_leadership(const State& state) {
   ASSERT(leading.first_index <= state.log.last_index());
   ASSERT(state.log.last_term() == state.term);
   const std::vector<MemberId> members = all_members(state.conf());
-  const bool is_member = contains(members, state.config.id);
+  const bool is_member = std::ranges::contains(members, state.config.id);
   ASSERT(leading.peers.size() + (is_member ? 1 : 0) == members.size());
   for (const auto& [id, peer] : leading.peers) {
     ASSERT(id != state.config.id);
-    ASSERT(contains(members, id));
+    ASSERT(std::ranges::contains(members, id));
     peer.progress.check_invariants();
     ASSERT(peer.progress.next_index() <= state.log.last_index().next());
     ASSERT(peer.round_sent <= leading.reads.number());

@@ -11,7 +11,7 @@ namespace metastore::raft {
 namespace {
 
 void insert(std::vector<MemberId>& members, MemberId id) {
-  if (contains(members, id)) return;
+  if (std::ranges::contains(members, id)) return;
   members.insert(std::lower_bound(members.begin(), members.end(), id), id);
 }
 

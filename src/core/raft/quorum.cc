@@ -15,11 +15,7 @@ VoteResult vote_result(const ConfState& conf, const std::map<MemberId, bool>& vo
   return refused > conf.voters.size() - majority ? VoteResult::lost : VoteResult::pending;
 }
 
-bool contains(const std::vector<MemberId>& members, MemberId id) {
-  return std::find(members.begin(), members.end(), id) != members.end();
-}
-
-bool is_voter(const ConfState& conf, MemberId id) { return contains(conf.voters, id); }
+bool is_voter(const ConfState& conf, MemberId id) { return std::ranges::contains(conf.voters, id); }
 
 std::vector<MemberId> all_members(const ConfState& conf) {
   std::vector<MemberId> members = conf.voters;

@@ -18,7 +18,6 @@ enum class VoteResult : std::uint8_t { pending, won, lost };
 /// The result of the votes so far. In `votes`, true is a grant and false a refusal; a missing voter has not answered.
 VoteResult vote_result(const ConfState& conf, const std::map<MemberId, bool>& votes);
 
-bool contains(const std::vector<MemberId>& members, MemberId id);
 bool is_voter(const ConfState& conf, MemberId id);
 /// The voters and the learners, sorted: all members that entries are sent to.
 std::vector<MemberId> all_members(const ConfState& conf);

@@ -8,7 +8,7 @@
 namespace metastore::raft {
 
 void ReadRounds::add_of_peer(ReadAsked read) {
-  if (std::find(reading_.begin(), reading_.end(), read) != reading_.end()) return;
+  if (std::ranges::contains(reading_, read)) return;
   std::erase_if(waiting_, [&read](const ReadAsked& other) { return other.by == read.by; });
   waiting_.push_back(read);
 }

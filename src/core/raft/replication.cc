@@ -20,9 +20,10 @@ void track_members(State& state) {
   for (const auto& [id, peer] : peers) {
     const bool is_following =
         peer.progress.mode() == Progress::Mode::replicate && state.now < peer.heard + state.config.election_timeout;
-    if (is_following && !contains(members, id)) state.leading().departure = Departure{id, peer.progress.next_index()};
+    if (is_following && !std::ranges::contains(members, id))
+      state.leading().departure = Departure{id, peer.progress.next_index()};
   }
-  std::erase_if(peers, [&members](const auto& peer) { return !contains(members, peer.first); });
+  std::erase_if(peers, [&members](const auto& peer) { return !std::ranges::contains(members, peer.first); });
   for (const MemberId id : members) {
     if (id != state.config.id) peers.try_emplace(id, Peer{Progress(state.log.last_index().next()), state.now});
   }

@@ -14,7 +14,7 @@ bool is_http(BytesView bytes) {
 
 /// An etcd that takes this member for its peer asks for /raft. It must never get the status 403 or 410, at which it
 /// stops as a removed member. It gets a refusal, which is no HTTP at all.
-bool is_from_etcd(BytesView bytes) { return bytes.substr(0, 16).find(" /raft") != BytesView::npos; }
+bool is_from_etcd(BytesView bytes) { return bytes.substr(0, 16).contains(" /raft"); }
 
 }  // namespace
 

@@ -226,7 +226,7 @@ TEST_CASE("a caller that is too old is told what to do, and none of its messages
     pair.run(Duration::seconds(1));
     CHECK(pair.one.messages.empty());
     CHECK(caller.is_closed);
-    CHECK((caller.heard.find("first run 0.9 on all members") != std::string::npos) == pings_first);
+    CHECK((caller.heard.contains("first run 0.9 on all members")) == pings_first);
   }
 }
 

@@ -80,7 +80,7 @@ TEST_CASE("the process at the new URL takes both lanes, and the former one never
   pair.two->loop.resume();
   pair.run(Duration::seconds(10));
   CHECK(pair.lanes(pair.one, *pair.two) == 0);
-  CHECK(pair.one.reasons("rejected connection on peer endpoint").back().find("a later process") != std::string::npos);
+  CHECK(pair.one.reasons("rejected connection on peer endpoint").back().contains("a later process"));
 }
 
 TEST_CASE("a peer that connects anew reaches a member at its former URL, if that has applied the update") {

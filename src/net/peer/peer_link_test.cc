@@ -33,7 +33,7 @@ TEST_CASE("all messages arrive unchanged, however the network splits the bytes")
     std::sort(order.begin(), order.end());
     CHECK(order.back() == 30);
     for (const Envelope& message : pair.two->messages) {
-      CHECK(std::find(sent.begin(), sent.end(), message) != sent.end());
+      CHECK(std::ranges::contains(sent, message));
     }
     pair.two->link.send({heartbeat(2, 1, 7)});
     pair.run(Duration::milliseconds(100));

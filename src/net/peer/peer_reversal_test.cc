@@ -83,7 +83,7 @@ TEST_CASE("a caller with another name or other peer URLs gets no messages, and b
     CHECK(!pair.reaches(*copy));
     CHECK(copy->messages.empty());
     REQUIRE(pair.one.reasons(rejected).size() == 1);
-    CHECK(pair.one.reasons(rejected)[0].find(flags.name == "two" ? "peer-urls" : "--name") != std::string::npos);
+    CHECK(pair.one.reasons(rejected)[0].contains(flags.name == "two" ? "peer-urls" : "--name"));
     CHECK(copy->reasons(rejected) == pair.one.reasons(rejected));
   }
 }

@@ -180,7 +180,7 @@ Verdict judge_presented(const Chain& presented, const CertificateRules& rules) {
   const std::vector<std::string>& names = rules.settings.common_names;
   const std::vector<std::string>& hosts = rules.settings.hosts;
   const auto is_own = [&](const std::string& host) { return is_named(own, host); };
-  const bool has_name = names.empty() || std::ranges::find(names, common_name(own)) != names.end();
+  const bool has_name = names.empty() || std::ranges::contains(names, common_name(own));
   if (has_name && (hosts.empty() || std::ranges::any_of(hosts, is_own))) return std::nullopt;
   return refuse(X509_V_ERR_CERT_REJECTED, "client certificate authentication failed", own);
 }

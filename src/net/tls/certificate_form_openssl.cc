@@ -16,7 +16,7 @@ namespace {
 
 using Constraints = Owned<NAME_CONSTRAINTS, NAME_CONSTRAINTS_free>;
 
-bool is_among(int value, std::initializer_list<int> all) { return std::ranges::find(all, value) != all.end(); }
+bool is_among(int value, std::initializer_list<int> all) { return std::ranges::contains(all, value); }
 bool is_known_to_go(const GENERAL_NAME& name) { return is_among(name.type, {GEN_DNS, GEN_IPADD, GEN_EMAIL, GEN_URI}); }
 bool is_ascii(std::string_view text) {
   return std::ranges::all_of(text, [](unsigned char byte) { return byte < 0x80; });
@@ -72,11 +72,11 @@ bool is_handled_by_go(const X509& certificate, int extension) {
 
 /// Go compares only names whose labels it can tell apart, and only URIs with a host.
 bool can_be_constrained(const GENERAL_NAME& name) {
-  if (name.type == GEN_URI) return value_of(name).find("://") != std::string_view::npos;
+  if (name.type == GEN_URI) return value_of(name).contains("://");
   if (name.type != GEN_DNS || value_of(name).empty()) return true;
   const std::string dotted = "." + std::string(value_of(name)) + ".";
   const auto is_visible = [](char letter) { return letter > ' ' && letter <= '~'; };
-  return dotted.find("..") == std::string::npos && std::ranges::all_of(dotted, is_visible);
+  return !dotted.contains("..") && std::ranges::all_of(dotted, is_visible);
 }
 
 /// For Go, a wildcard is excluded if it matches an excluded name. An excluded domain takes in its subdomains also in
@@ -85,7 +85,7 @@ bool is_excluded(const GENERAL_NAME& name, const GENERAL_NAME& excluded) {
   if (name.type != excluded.type || !is_among(name.type, {GEN_DNS, GEN_EMAIL, GEN_URI})) return false;
   const std::string text = lower_case(value_of(name));
   const std::string domain = lower_case(value_of(excluded));
-  if (name.type != GEN_DNS) return text.find("." + domain) != std::string::npos;
+  if (name.type != GEN_DNS) return text.contains("." + domain);
   const auto parent_of = [](const std::string& host) { return host.substr(std::min(host.find('.'), host.size())); };
   return text.starts_with('*') && parent_of(text) == parent_of(domain);
 }

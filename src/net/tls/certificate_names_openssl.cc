@@ -49,7 +49,7 @@ std::string address_text(const std::string& bytes) {
 bool is_host_name(std::string_view name) {
   const std::string dotted = "." + std::string(name) + ".";
   return dotted.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == std::string::npos &&
-         dotted.find("..") == std::string::npos && dotted.find(".-") == std::string::npos;
+         !dotted.contains("..") && !dotted.contains(".-");
 }
 
 /// An asterisk is a wildcard only as the whole first label, and stands for one label. Requires: lower case.
@@ -83,7 +83,7 @@ bool resolves_to(const std::string& name, const std::string& address) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* first = nullptr;
-  if (name.find('\0') != std::string::npos || getaddrinfo(name.c_str(), nullptr, &hints, &first) != 0) return false;
+  if (name.contains('\0') || getaddrinfo(name.c_str(), nullptr, &hints, &first) != 0) return false;
   const Owned<addrinfo, freeaddrinfo> found(first);
   for (const addrinfo* next = first; next != nullptr; next = next->ai_next) {
     char text[NI_MAXHOST] = {};

@@ -126,7 +126,7 @@ struct Fixture {
 };
 
 bool names_certificate(const std::string& error, const std::string& reason) {
-  return reason.empty() ? error.empty() : error.find(reason + " (subject \"") != std::string::npos;
+  return reason.empty() ? error.empty() : error.contains(reason + " (subject \"");
 }
 
 TEST_CASE("a connection expects more bytes only after a full record") {

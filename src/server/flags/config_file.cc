@@ -91,7 +91,7 @@ cli::Suggestion suggestion_for(std::string key) {
 
 /// Like meant_flag(). No key belongs to another program, so a rougher resemblance to root's password is enough.
 std::string_view flag_meant_by_key(const std::string& key) {
-  const bool is_password = key.find("root") != std::string::npos && key.find("pass") != std::string::npos;
+  const bool is_password = key.contains("root") && key.contains("pass");
   return is_password ? password_flag : meant_flag(key);
 }
 

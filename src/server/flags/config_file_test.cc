@@ -85,10 +85,10 @@ TEST_CASE("a mistake in a configuration file is named with its line") {
       "name: *unknown",    "a: &a {b: *a}",        "a: " + std::string(10'000, '[')};
   for (const std::string& line : lines) {
     const std::string mistake = mistake_in("logger: zap\n" + line);
-    CHECK_MESSAGE(mistake.find("line 2") != std::string::npos, line.substr(0, 40), " gives ", mistake);
+    CHECK_MESSAGE(mistake.contains("line 2"), line.substr(0, 40), " gives ", mistake);
   }
-  CHECK(mistake_in("ETCD_NAME=n1\n").find("a.yml, line 1: expected settings") != std::string::npos);
-  for (const char* empty : {"", "# nothing\n"}) CHECK(mistake_in(empty).find("has no settings") != std::string::npos);
+  CHECK(mistake_in("ETCD_NAME=n1\n").contains("a.yml, line 1: expected settings"));
+  for (const char* empty : {"", "# nothing\n"}) CHECK(mistake_in(empty).contains("has no settings"));
   CHECK(mistake_in("listen-client-urls: http://127.0.0.1:1") == "");
   for (const char* mistake : {"max-wals: many", "log-level: loud"}) {
     CHECK(mistake_in(std::string("nmae: x\n") + mistake).starts_with("warning: a.yml, line 1: nmae is unknown"));
@@ -105,7 +105,7 @@ TEST_CASE("a configuration file has numbers as YAML writes them, and former keys
   CHECK(member.config.limits.mark_entries == 20'000);
   CHECK(member.config.watch_progress_interval == Duration::seconds(5));
   CHECK(member.tuning.gates.initial_corrupt_check);
-  CHECK(mistake_in("snapshot-count: 1.5").find("line 1") != std::string::npos);
+  CHECK(mistake_in("snapshot-count: 1.5").contains("line 1"));
 }
 
 TEST_CASE("a key that was meant for root's password file keeps a new cluster from starting") {

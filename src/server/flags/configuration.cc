@@ -149,7 +149,7 @@ Result<std::vector<Url>, std::string> urls_of(std::string_view flag, const std::
   if (!urls) return "--" + std::string(flag) + ": " + urls.error();
   std::vector<Url> unique;
   for (const Url& url : urls.value()) {
-    if (std::find(unique.begin(), unique.end(), url) == unique.end()) unique.push_back(url);
+    if (!std::ranges::contains(unique, url)) unique.push_back(url);
   }
   return unique;
 }
@@ -225,7 +225,7 @@ Result<Retention, std::string> retention_of(const Flags& flags, std::vector<std:
 /// A decimal number. A limit of bytes or of time also takes a unit.
 std::optional<std::uint64_t> limit_value(std::string_view name, std::string_view text) {
   if (const auto number = cli::parse_value(cli::ValueKind::decimal, text)) return number.value();
-  if (name.find("_bytes") != std::string_view::npos) return cli::parse_size(text);
+  if (name.contains("_bytes")) return cli::parse_size(text);
   const std::int64_t unit = name.ends_with("_ms") ? 1'000'000 : name.ends_with("_us") ? 1'000 : 0;
   const std::optional<Duration> period = cli::parse_period(text);
   if (unit == 0 || !period || period->nanoseconds() % unit != 0) return std::nullopt;
@@ -415,7 +415,7 @@ Verdict read_member_flags(const Flags& flags, std::uint64_t memory_bytes, Config
   configuration.auth = auth.value();
   member.config.limits = limits.value();
   member.follows_cgroup = (flags.memory_limit.empty() || cli::parse_size(flags.memory_limit) == 0U) &&
-                          flags.limits.find("memory_bytes_max") == std::string::npos;
+                          !flags.limits.contains("memory_bytes_max");
   member.config.compaction_pause = compaction_pause_of(flags, limits.value());
   member.config.token_ttl = auth.value().token_ttl;
   member.forces_new_cluster = flags.force_new_cluster;

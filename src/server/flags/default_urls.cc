@@ -21,8 +21,7 @@ void advertise_default_host(std::string Flags::* advertised, const std::string& 
   // The port stays as it was written, because the member's id follows from it.
   const std::string address = first.substr(0, first.find_first_of("?#"));
   const std::string port = address.substr(address.rfind(':'));
-  if (!host.empty())
-    flags.*advertised = "http://" + (host.find(':') == std::string::npos ? host : "[" + host + "]") + port;
+  if (!host.empty()) flags.*advertised = "http://" + (!host.contains(':') ? host : "[" + host + "]") + port;
 }
 
 }  // namespace

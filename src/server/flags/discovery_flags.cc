@@ -54,7 +54,7 @@ Result<DiscoveryPlan, std::string> discovery_plan_of(const Flags& flags) {
   const bool prefers_tls = !flags.discovery_insecure_transport || plan.tls.trusts_any_server ||
                            plan.tls.has_certificate() || !plan.tls.authorities_file.empty();
   for (const std::string_view endpoint : parts_of(flags.discovery_endpoints)) {
-    const bool has_scheme = endpoint.find(":/") != std::string_view::npos;
+    const bool has_scheme = endpoint.contains(":/");
     const auto url = parse_url((has_scheme ? "" : prefers_tls ? "https://" : "http://") + std::string(endpoint));
     if (!url) return "--discovery-endpoints: " + url.error();
     plan.endpoints.push_back(url.value());

@@ -72,7 +72,7 @@ std::string_view nearest_flag(std::string_view name) {
   return is_near(name, nearest) ? nearest : std::string_view();
 }
 
-bool has_text(std::string_view text, std::string_view part) { return text.find(part) != std::string_view::npos; }
+bool has_text(std::string_view text, std::string_view part) { return text.contains(part); }
 
 bool says_no(std::string_view value) {
   return std::ranges::count(parts_of("false,f,0,no,n,off"), letters_of(value)) > 0;

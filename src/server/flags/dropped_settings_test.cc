@@ -44,7 +44,7 @@ struct Start {
 
 void check_refused(const Start& start, const std::string& words) {
   const std::string refusal = start.refusal();
-  CHECK_MESSAGE(refusal.find(words) != std::string::npos, "'", words, "' is not in: ", refusal);
+  CHECK_MESSAGE(refusal.contains(words), "'", words, "' is not in: ", refusal);
 }
 
 TEST_CASE("dropped: one rule judges a setting however it was dropped") {
@@ -203,7 +203,7 @@ TEST_CASE("dropped: a password refuses only a new cluster, and its value is not 
                                                {.file = "our-root-password: hidden"}}) {
     const std::string refusal = start.refusal();
     CHECK_MESSAGE(refusal.starts_with("new cluster: "), refusal);
-    CHECK(refusal.find("hidden") == std::string::npos);
+    CHECK(!refusal.contains("hidden"));
   }
 }
 

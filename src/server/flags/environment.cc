@@ -92,7 +92,7 @@ class Reader {
   bool is_meant(std::string_view flag, std::string_view value) const {
     if (flag != "id" && flag != "grpc-addr" && flag != "port" && flag != "join") return flag != "help-limits";
     // These count only in the short form. Kubernetes sets PORT variables to URLs.
-    const bool is_url = value.find("://") != std::string_view::npos;
+    const bool is_url = value.contains("://");
     return flags_.given.contains("cluster") && (!is_url || (flag == "grpc-addr" && value.starts_with("http")));
   }
 

@@ -223,7 +223,7 @@ TEST_CASE("each etcd flag is served, ignored with a warning, or refused, on the 
     }
     // The message names the flag, so that the user knows what to change.
     const std::string_view name = row.flag.substr(row.flag.starts_with("experimental") ? row.flag.find('-') + 1 : 0);
-    const bool is_told = by_word.find("-" + std::string(name)) != std::string::npos;
+    const bool is_told = by_word.contains("-" + std::string(name));
     CHECK((row.outcome == served || is_told));
   }
 }
@@ -245,8 +245,7 @@ TEST_CASE("a flag is obeyed under its former name, unless the new one is given t
   CHECK(configuration.log.level == LogLevel::debug);
   CHECK(configuration.warnings ==
         std::vector<std::string>{"--experimental-max-learners is shadowed by --max-learners"});
-  CHECK(outcome({"--experimental-corrupt-check-time=soon"}, {}).find("for --experimental-corrupt") !=
-        std::string::npos);
+  CHECK(outcome({"--experimental-corrupt-check-time=soon"}, {}).contains("for --experimental-corrupt"));
   CHECK(outcome({"--debug=perhaps"}, {}).starts_with(refused));
 }
 
@@ -313,7 +312,7 @@ TEST_CASE("a feature gate is set by its name, or else by its stage") {
 }
 
 TEST_CASE("a refusal names the variable") {
-  CHECK(outcome({}, {"ETCD_DISCOVERY=https://a/b"}).find("ETCD_DISCOVERY is set, but") != std::string::npos);
+  CHECK(outcome({}, {"ETCD_DISCOVERY=https://a/b"}).contains("ETCD_DISCOVERY is set, but"));
   CHECK(outcome({"--discovery="}, {"ETCD_DISCOVERY=x"}) == served);
 }
 
@@ -362,8 +361,8 @@ TEST_CASE("our own flags have METASTORE_ variables") {
   CHECK(configuration.member.config.limits.txn_ops_max == 7);
   CHECK_FALSE(configuration.keeps_state);
   CHECK(configuration.warnings.empty());
-  CHECK(outcome({}, {cluster, "METASTORE_ID=3"}).find("--id must be from 1 to 2") != std::string::npos);
-  CHECK(outcome({}, {"METASTORE_ENGINE=docker"}).find("--engine must be 'lmdb' or 'memory'") != std::string::npos);
+  CHECK(outcome({}, {cluster, "METASTORE_ID=3"}).contains("--id must be from 1 to 2"));
+  CHECK(outcome({}, {"METASTORE_ENGINE=docker"}).contains("--engine must be 'lmdb' or 'memory'"));
   CHECK(outcome({"--cluster=http://127.0.0.1:1", "--id=1"}, {"ETCD_PORT=tcp://10.0.0.1:2379"}).starts_with(warned));
 }
 

@@ -119,7 +119,7 @@ TEST_CASE("an unknown or invalid flag gives usage on standard error and status 2
     REQUIRE_FALSE(flags.ok());
     CHECK(complaint(flags.error()) == row.expected);
     CHECK(flags.error().status == 2);
-    CHECK(flags.error().to_stderr.find("Usage:\n") != std::string::npos);
+    CHECK(flags.error().to_stderr.contains("Usage:\n"));
     CHECK(flags.error().to_stdout.empty());
   }
 }
@@ -168,7 +168,7 @@ TEST_CASE("help, version and limits are printed on standard output with status 0
   }
   const std::string help = parse({"--help"}).error().to_stdout;
   for (const cli::FlagRow& row : cli::member_flags()) CHECK(help.find("\n  --" + std::string(row.name)) != help.npos);
-  CHECK(help.find("\n\nTLS:\n  --cert-file ") != std::string::npos);
+  CHECK(help.contains("\n\nTLS:\n  --cert-file "));
   const std::string version = parse({"--version"}).error().to_stdout;
   std::size_t end = 0;
   for (const std::string_view line : {"etcd Version: 3.7.1\n", "Git SHA: ", "Go Version: none\n", "Go OS/Arch: linux/",
@@ -177,7 +177,7 @@ TEST_CASE("help, version and limits are printed on standard output with status 0
     end = version.find('\n', end) + 1;
   }
   CHECK(end == version.size());
-  CHECK(parse({"--help-limits"}).error().to_stdout.find("txn_ops_max = 128 operations: ") != std::string::npos);
+  CHECK(parse({"--help-limits"}).error().to_stdout.contains("txn_ops_max = 128 operations: "));
 }
 
 TEST_CASE("the configuration is complete without any flag") {

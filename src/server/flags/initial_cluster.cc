@@ -100,7 +100,7 @@ Result<Flags, std::string> without_short_form(Flags flags) {
     const std::size_t separator = flags.grpc_addr.find("://");
     const std::string scheme = separator == std::string::npos ? "http://" : flags.grpc_addr.substr(0, separator + 3);
     const std::string address = flags.grpc_addr.substr(separator == std::string::npos ? 0 : scheme.size());
-    if (address.find(':') == std::string::npos) {
+    if (!address.contains(':')) {
       return "--grpc-addr: '" + flags.grpc_addr + "' has no port; write HOST:PORT";
     }
     // The advertised URL must be one that clients can connect to.

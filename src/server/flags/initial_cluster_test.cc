@@ -41,8 +41,9 @@ TEST_CASE("without --initial-cluster a member starts a cluster of one") {
 TEST_CASE("two members cannot share a peer URL") {
   CHECK(
       complaint({"--name=a", "--initial-advertise-peer-urls=http://h:1", "--initial-cluster=a=http://h:1,b=http://h:1"})
-          .find("--initial-cluster has duplicate url http://h:1, of a and of b; each member needs a peer URL of its "
-                "own") != std::string::npos);
+          .contains(
+              "--initial-cluster has duplicate url http://h:1, of a and of b; each member needs a peer URL of its "
+              "own"));
 }
 
 TEST_CASE("a list may contain spaces, line breaks, repetitions and a last comma") {
@@ -59,11 +60,12 @@ TEST_CASE("the error for a name or URL of another member names that member") {
   const Words cluster = {"--initial-cluster=a=http://h:1,b=http://h:2", "--initial-advertise-peer-urls=http://h:2"};
   Words named_a = cluster;
   named_a.emplace_back("--name=a");
-  CHECK(complaint(named_a).find("http://h:2 is there as b's: change --name") != std::string::npos);
+  CHECK(complaint(named_a).contains("http://h:2 is there as b's: change --name"));
   Words named_c = cluster;
   named_c.emplace_back("--name=c");
-  CHECK(complaint(named_c).find("couldn't find local name \"c\" in the initial cluster configuration; http://h:2 is "
-                                "there as b's: change --name") != std::string::npos);
+  CHECK(
+      complaint(named_c).contains("couldn't find local name \"c\" in the initial cluster configuration; http://h:2 is "
+                                  "there as b's: change --name"));
 }
 
 TEST_CASE("the short form stands for etcd's flags") {
@@ -106,7 +108,7 @@ TEST_CASE("a mistake in the short form says which flag to change") {
        "--initial-cluster has duplicate url http://127.0.0.1:1, of m1 and of m2; each member needs a peer URL of its "
        "own"},
   };
-  for (const auto& [words, sentence] : rows) CHECK(complaint(words).find(sentence) != std::string::npos);
+  for (const auto& [words, sentence] : rows) CHECK(complaint(words).contains(sentence));
 }
 
 }  // namespace

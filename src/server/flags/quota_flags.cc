@@ -16,7 +16,7 @@ std::string_view read_quota_prefix(std::string_view text, mvcc::QuotaRule& rule)
   if (text.starts_with('\'') || text.starts_with('"')) return "it begins with a quotation mark; leave it out";
   rule.is_for_children = text == "*/" || text.ends_with("/*/");
   if (rule.is_for_children) text.remove_suffix(2);
-  if (text.find('*') != std::string_view::npos) return "* must be the whole last segment, as in /registry/*/";
+  if (text.contains('*')) return "* must be the whole last segment, as in /registry/*/";
   while (!text.empty()) {
     const std::optional<char> byte = take_byte(text);
     if (!byte) return R"(a backslash must begin \xNN or \\)";

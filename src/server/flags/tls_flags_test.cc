@@ -112,7 +112,7 @@ TEST_CASE("mistakes get a sentence, with etcd's words") {
   };
   for (const auto& [arguments, sentence] : mistakes) {
     CAPTURE(sentence);
-    CHECK(mistake_of(arguments).find(sentence) != std::string::npos);
+    CHECK(mistake_of(arguments).contains(sentence));
   }
 }
 

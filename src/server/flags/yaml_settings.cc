@@ -64,8 +64,7 @@ class YamlParser {
     if (parser_.context != nullptr && parser_.context_mark.line != parser_.problem_mark.line) {
       what += " " + std::string(parser_.context) + " from line " + std::to_string(parser_.context_mark.line + 1);
     }
-    if (parser_.error == YAML_SCANNER_ERROR && text_.find('\t') != std::string_view::npos)
-      what += "; indent with spaces, not tabs";
+    if (parser_.error == YAML_SCANNER_ERROR && text_.contains('\t')) what += "; indent with spaces, not tabs";
     return at_line(parser_.problem_mark.line, what);
   }
 
@@ -77,7 +76,7 @@ class YamlParser {
 Result<std::string_view, std::string> scalar_of(const yaml_node_t& node) {
   if (node.type != YAML_SCALAR_NODE) return at_line(node.start_mark.line, "expected a single value");
   const std::string_view text(reinterpret_cast<const char*>(node.data.scalar.value), node.data.scalar.length);
-  if (text.find('\0') != std::string_view::npos) return at_line(node.start_mark.line, "a value has a zero byte");
+  if (text.contains('\0')) return at_line(node.start_mark.line, "a value has a zero byte");
   const yaml_scalar_style_t style = node.data.scalar.style;
   if (style == YAML_SINGLE_QUOTED_SCALAR_STYLE || style == YAML_DOUBLE_QUOTED_SCALAR_STYLE) return text;
   constexpr std::array<std::string_view, 8> lookalikes = {"\u2018", "\u2019", "\u201c", "\u201d",

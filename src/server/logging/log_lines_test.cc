@@ -130,7 +130,7 @@ TEST_CASE("the sink writes whole lines of its level and above") {
   REQUIRE(size > 0);
   text.resize(static_cast<std::size_t>(size));
   close(ends[0]);
-  CHECK(text.find("quiet") == std::string::npos);
+  CHECK(!text.contains("quiet"));
   const std::size_t first_end = text.find('\n');
   CHECK(nlohmann::json::parse(text.substr(0, first_end))["msg"] == "loud");
   CHECK(nlohmann::json::parse(text.substr(first_end))["msg"] == "louder");

@@ -43,7 +43,7 @@ TEST_CASE("histogram buckets are cumulative and include their bounds") {
         "took_seconds_count{of=\"it\"} 6\n");
   MetricsPage plain;
   plain.histogram("sizes", "Sizes.").sample(histogram.view(), MetricUnit::plain);
-  CHECK(plain.take().find("sizes_bucket{le=\"1000000\"} 2\n") != std::string::npos);
+  CHECK(plain.take().contains("sizes_bucket{le=\"1000000\"} 2\n"));
 }
 
 TEST_CASE("the sum of a histogram does not overflow") {
@@ -54,8 +54,8 @@ TEST_CASE("the sum of a histogram does not overflow") {
   page.histogram("s", "Time.").sample(histogram.view(), MetricUnit::nanoseconds);
   page.histogram("ms", "Time.").sample(histogram.view(), MetricUnit::nanoseconds_as_milliseconds);
   const std::string text = page.take();
-  CHECK(text.find("\ns_sum 129600000000\n") != std::string::npos);
-  CHECK(text.find("\nms_sum 129600000000000\n") != std::string::npos);
+  CHECK(text.contains("\ns_sum 129600000000\n"));
+  CHECK(text.contains("\nms_sum 129600000000000\n"));
 }
 
 TEST_CASE("durations are seconds, exact to the nanosecond") {

@@ -115,7 +115,7 @@ std::optional<std::vector<std::string>> cgroup_directories(const std::string& ro
   // Each line is "number:controllers:path". Version 2 names no controllers.
   for (std::string number, controllers, path;
        std::getline(groups, number, ':') && std::getline(groups, controllers, ':') && std::getline(groups, path);) {
-    if (!controllers.empty() && (',' + controllers + ',').find(',' + controller + ',') == std::string::npos) continue;
+    if (!controllers.empty() && !(',' + controllers + ',').contains(',' + controller + ',')) continue;
     const std::string mount = root + (controllers.empty() ? "/sys/fs/cgroup" : "/sys/fs/cgroup/" + controller);
     // The limits of the groups above apply too. A container may see only the top one.
     for (path += '/'; path.starts_with('/');) {

@@ -178,7 +178,7 @@ TEST_CASE("each rule of a start has its outcome") {
     const Decision decision = row.situation.decision();
     INFO("rule ", row.rule, ", case ", &row - all.data(), ": ", decision.why);
     CHECK(decision.outcome == row.outcome);
-    CHECK(decision.why.find(row.words) != std::string::npos);
+    CHECK(decision.why.contains(row.words));
   }
 }
 
@@ -194,7 +194,7 @@ TEST_CASE("the table of the manual has the same rules and outcomes") {
   for (const Row& row : rows()) {
     CAPTURE(row.rule);
     tested.insert(row.rule);
-    CHECK(documented[row.rule].find(outcomes[static_cast<int>(row.situation.decision().outcome)]) != std::string::npos);
+    CHECK(documented[row.rule].contains(outcomes[static_cast<int>(row.situation.decision().outcome)]));
   }
   CHECK(tested.size() == documented.size());
 }
@@ -252,11 +252,11 @@ TEST_CASE("a member with data ignores the bootstrap flags, and logs a difference
   };
   CHECK(difference().empty());
   flags.cluster_token = "other";
-  CHECK(difference().find("not those that this cluster began with") != std::string::npos);
+  CHECK(difference().contains("not those that this cluster began with"));
   flags.starts_new_cluster = false;
   CHECK(difference().empty());
   flags.advertise_peer_urls = {url(2)};
-  CHECK(difference().find("call this one at " + url(1) + ", not at " + url(2)) != std::string::npos);
+  CHECK(difference().contains("call this one at " + url(1) + ", not at " + url(2)));
   flags.bootstrap_mistake = "no such name";
   CHECK(difference() == "no such name");
   flags.has_bootstrap_flags = false;

@@ -161,7 +161,7 @@ class DriftCheck {
   /// The files tell only the minor version, which stays if the page has none.
   void read_version(const std::string& page) {
     constexpr std::string_view field = R"("etcdserver":")";
-    if (page.find(field) == std::string::npos) return;
+    if (!page.contains(field)) return;
     const std::string rest = page.substr(page.find(field) + field.size());
     conversion_.etcd_version = rest.substr(0, rest.find_first_not_of("0123456789."));
   }

@@ -39,13 +39,13 @@ MemberSample silent(const std::string& name) { return {.name = name, .obstacle =
 DriftVerdict twice(const DriftRound& round) { return judge_drift(std::vector{round, round}); }
 
 bool refuses(const DriftRound& round, const std::string& words) {
-  return twice(round).refusal.value_or("").find(words) != std::string::npos;
+  return twice(round).refusal.value_or("").contains(words);
 }
 
 bool only_warns(const DriftVerdict& verdict, const std::string& words) {
   std::string warnings;
   for (const std::string& warning : verdict.warnings) warnings += warning;
-  return !verdict.refusal && warnings.find(words) != std::string::npos;
+  return !verdict.refusal && warnings.contains(words);
 }
 
 TEST_CASE("equal members pass the drift check in one round, without a warning") {

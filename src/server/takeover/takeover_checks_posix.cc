@@ -47,7 +47,7 @@ Status<std::string> check_directory(const std::string& path) {
 /// As etcd 3.4 does it, with its default cost: bcrypt reads only the first 72 bytes.
 std::string hash_clear_password(BytesView password, BytesView salt) {
   // No login here can match a password with a zero byte, and an empty hash matches none.
-  if (password.find('\0') != BytesView::npos) return "";
+  if (password.contains('\0')) return "";
   return login::HashesOpenssl(Flags().bcrypt_cost).hash_password(std::string(password.substr(0, 72)), salt);
 }
 

@@ -126,7 +126,7 @@ bool Checkup::applies(std::string_view section) {
 }
 
 std::string Checkup::with_values(std::string line) {
-  if (line.find('$') == std::string::npos) return line;
+  if (!line.contains('$')) return line;
   const auto id = [this](std::uint64_t number) { return std::to_string(machines_[number - 1]->id().value()); };
   const auto set = [&line](std::string_view name, const std::string& value) {
     for (std::size_t at = 0; (at = line.find(name)) != std::string::npos;) line.replace(at, name.size(), value);
@@ -139,7 +139,7 @@ std::string Checkup::with_values(std::string line) {
   set("$REVISION", std::to_string(revision_));
   set("$PAGE", std::string(2'000, 'x'));
   std::string puts;
-  for (int i = 0; i < 128 && line.find("$PUTS") != std::string::npos; ++i)
+  for (int i = 0; i < 128 && line.contains("$PUTS"); ++i)
     puts += "success { request_put { key: '~m/" + std::to_string(++keys_) + "' lease: 0xa000000004 } } ";
   set("$PUTS", puts);
   set("$LONG", std::string(20'000, 'x'));
@@ -186,8 +186,7 @@ void Checkup::check_probes() {
     return stage_.oracles.promptness().has_installed(member().id(), probe.sent_at());
   };
   const auto is_in_doubt = [&](const Probe& probe) {
-    return probe.has_failed() && probe.answer().find(text(ErrorCode::timeout)) != std::string::npos &&
-           spans_snapshot(probe);
+    return probe.has_failed() && probe.answer().contains(text(ErrorCode::timeout)) && spans_snapshot(probe);
   };
   if (std::ranges::any_of(probes_, is_in_doubt) && stage_.oracles.excuses(Excuse::hidden_checkup)) {
     awaited_ = nullptr;

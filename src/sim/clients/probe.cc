@@ -40,8 +40,8 @@ std::int64_t open_calls_in(std::string_view page) {
 
 /// A * in the pattern stands for any text.
 bool matches_pattern(std::string_view text, std::string_view pattern) {
-  if (pattern.find('*') == std::string_view::npos) return text == pattern;
-  for (bool is_first = true; pattern.find('*') != std::string_view::npos; is_first = false) {
+  if (!pattern.contains('*')) return text == pattern;
+  for (bool is_first = true; pattern.contains('*'); is_first = false) {
     const std::string_view part = take_until(pattern, "*");
     const std::size_t at = text.find(part);
     if (at == std::string_view::npos || (is_first && at > 0)) return false;
@@ -54,7 +54,7 @@ bool matches_pattern(std::string_view text, std::string_view pattern) {
 
 Probe::Probe(ClientTransport& transport, MemberId member, std::string line, CallTerms terms)
     : transport_(transport), member_(member), line_(std::move(line)), terms_(std::move(terms)), expected_(line_) {
-  is_eventual_ = line_.find(" ~> ") != std::string::npos;
+  is_eventual_ = line_.contains(" ~> ");
   requests_ = take_until(expected_, is_eventual_ ? " ~> " : " => ");
   const std::string_view name = take_until(requests_, " ");
   if (requests_.starts_with('/')) {
@@ -70,7 +70,7 @@ void Probe::take_page(std::string_view verb) {
   HttpForm& page = terms_.page.emplace(HttpForm{std::string(verb), std::string(take_until(requests_, " ; "))});
   while (!requests_.empty()) {
     const std::string part(take_until(requests_, " ; "));
-    part.find(": ") != std::string::npos ? page.headers += part + "\r\n" : page.body = part;
+    part.contains(": ") ? page.headers += part + "\r\n" : page.body = part;
   }
   // Any method whose messages are read as they come.
   if (expected_.ends_with(" ...")) method_ = kv::Method::observe;
@@ -128,7 +128,7 @@ void Probe::read() {
   if (has_passed_ || !call_->is_over()) return;
   // An automatic compaction may end a backup that pins too much. The oracle calls/whole-responses checks that.
   const bool is_given_up = method_ == kv::Method::snapshot && call_->error() == text(ErrorCode::compacted);
-  has_failed_ = !is_eventual_ && !is_given_up && answer_.find("etcdserver: too many requests") == std::string::npos &&
+  has_failed_ = !is_eventual_ && !is_given_up && !answer_.contains("etcdserver: too many requests") &&
                 !is_about_load(call_->error().value_or(""));
   if (!has_failed_) timer_ = transport_.world().after(transport_.plan().heartbeat_interval, sending_);
 }

@@ -103,8 +103,7 @@ class CrowdRun final : private port::Logger, private port::Supervisor {
         if (const auto* count = get_if<std::uint64_t>(&field.value)) fields += std::to_string(*count);
         if (const auto* number = get_if<std::int64_t>(&field.value)) fields += std::to_string(*number);
       }
-      if (line.message == api::holders_message && fields.find(crowd_network) != std::string::npos)
-        observed_.has_named_holder = true;
+      if (line.message == api::holders_message && fields.contains(crowd_network)) observed_.has_named_holder = true;
       if (line.level < LogLevel::warn) continue;
       const Duration at = scene_.world.now() - observed_.began;
       observed_.log += "  " + std::to_string(at.milliseconds()) + " ms: " + std::string(line.message) + fields + "\n";

@@ -14,7 +14,7 @@ namespace {
 bool is_sound(const Machine& machine) {
   return !machine.is_down() && machine.disks().is_working() && machine.disks().is_on_own_disk() &&
          machine.disks().has_data() && machine.status().is_published &&
-         raft::contains(raft::all_members(machine.replica().raft().conf_state()), machine.id());
+         std::ranges::contains(raft::all_members(machine.replica().raft().conf_state()), machine.id());
 }
 
 }  // namespace

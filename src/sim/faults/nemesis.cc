@@ -25,9 +25,7 @@ bool is_segment(std::string_view path) { return path.starts_with("member/wal/") 
 bool is_of_engine(std::string_view path) { return path.starts_with("member/db/"); }
 
 /// A revert and a conversion keep the former files under such names.
-bool is_kept_aside(std::string_view path) {
-  return path.find(".metastore-") != std::string_view::npos || path.find(".etcd-") != std::string_view::npos;
-}
+bool is_kept_aside(std::string_view path) { return path.contains(".metastore-") || path.contains(".etcd-"); }
 
 bool has_sector_ending_in_zeros(std::string_view piece) {
   for (std::size_t end = sector_bytes; end <= piece.size(); end += sector_bytes) {
@@ -305,7 +303,7 @@ std::optional<Nemesis::Damage> Nemesis::misplace(const Misplaced& misplaced) {
 void Nemesis::undo(const Damage& damage) {
   // The member may have overwritten some of these sectors, cut them off, or removed the file.
   const std::vector<std::string> files = machine_.files().all_files();
-  if (std::find(files.begin(), files.end(), damage.path) == files.end()) return;
+  if (!std::ranges::contains(files, damage.path)) return;
   const std::string now = machine_.files().contents(damage.path);
   for (std::size_t at = 0; at < damage.after.size() && damage.offset + at < now.size(); at += sector_bytes) {
     const std::string after = damage.after.substr(at, sector_bytes);
@@ -317,7 +315,7 @@ void Nemesis::undo(const Damage& damage) {
 
 bool Nemesis::has_byte(const std::string& path, std::uint64_t offset) const {
   const std::vector<std::string> files = machine_.files().all_files();
-  return std::find(files.begin(), files.end(), path) != files.end() && offset < machine_.files().contents(path).size();
+  return std::ranges::contains(files, path) && offset < machine_.files().contents(path).size();
 }
 
 std::optional<Flip> draw_flip(const FilesSim& disk, Prng& prng) {

@@ -175,7 +175,7 @@ std::optional<MemberId> Operator::added_as(const Machine& machine) const {
   for (const auto& other : machines_) {
     if (other->is_down()) continue;
     for (const auto& [id, member] : other->members().all()) {
-      const bool was_removed = std::find(former.begin(), former.end(), id) != former.end() || machine.was_replaced(id);
+      const bool was_removed = std::ranges::contains(former, id) || machine.was_replaced(id);
       if (!was_removed && member.peer_urls == std::vector<std::string>{machine.peer_url()}) return id;
     }
   }

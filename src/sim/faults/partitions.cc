@@ -113,7 +113,7 @@ CutLinks Partitions::draw_cut() {
     case Cut::swizzle:
       to_isolate_.assign(order.begin(), order.begin() + static_cast<std::ptrdiff_t>(1 + prng_.below(order.size())));
       for (const Site site : draw_order(plan_, prng_)) {
-        if (std::find(to_isolate_.begin(), to_isolate_.end(), site) != to_isolate_.end()) to_mend_.push_back(site);
+        if (std::ranges::contains(to_isolate_, site)) to_mend_.push_back(site);
       }
       break;
   }

@@ -145,7 +145,7 @@ void Repairs::damage() {
 
 void Repairs::see_backup() {
   if (!backup_->is_over()) return;
-  if (backup_->error().value_or("").find(text(ErrorCode::unreadable_database)) != std::string::npos) {
+  if (backup_->error().value_or("").contains(text(ErrorCode::unreadable_database))) {
     counts_.add(backup_mark, 1);
     if (!victim().is_down() && victim().boots() == boots_ && !victim().scrub().finding())
       return fail("the damage that has failed a backup is no finding of the scrub");
@@ -231,11 +231,11 @@ void Repairs::corrupt() {
   // An only voter is its own majority.
   if (voters_ == 1) choose(draw_running(leader_));
   const std::vector<MemberId> voters = victim().replica().raft().conf_state().voters;
-  std::size_t sound = voters_ - (raft::contains(voters, victim_id_) ? 1 : 0);
+  std::size_t sound = voters_ - (std::ranges::contains(voters, victim_id_) ? 1 : 0);
   may_get_majority_ = sound * 2 > voters_;
   if (voters_ >= 3 && prng_.chance(1, 4)) {
     const std::uint64_t absent = draw_running(victim_);
-    if (raft::contains(voters, machine_at(absent).id())) --sound;
+    if (std::ranges::contains(voters, machine_at(absent).id())) --sound;
     const std::optional<StateHash>& last = machine_at(absent).replica().compared_hash();
     may_have_voted_ = may_get_majority_ && last && last->index > victim().checkpointed();
     nemesis_at(absent).stay_broken(Rest::down);

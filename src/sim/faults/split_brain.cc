@@ -149,7 +149,7 @@ std::optional<ChangeMembers> SplitBrain::draw_change(std::uint64_t asked, const 
   for (const std::uint64_t number : candidates) {
     const Machine& machine = machine_at(number);
     const Member* const member = machine_at(asked).members().find(machine.id());
-    const bool is_away = std::find(away.begin(), away.end(), number) != away.end();
+    const bool is_away = std::ranges::contains(away, number);
     if (!machine.is_admitted() && !is_removal) {
       return ChangeMembers{asked, is_learner ? Change::add_learner : Change::add, number};
     }

@@ -98,7 +98,7 @@ void History::began_unasked_compaction(std::int64_t revision, Instant now) {
 }
 
 void History::learn_of_lease(std::int64_t id) {
-  if (id != 0 && std::find(leases_.begin(), leases_.end(), id) == leases_.end()) leases_.push_back(id);
+  if (id != 0 && !std::ranges::contains(leases_, id)) leases_.push_back(id);
 }
 
 void History::add_survey(std::int64_t revision, Survey survey) {

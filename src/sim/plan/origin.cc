@@ -25,7 +25,7 @@ DataId data_id_of(MemberId peer, const Replica& replica) {
 std::vector<MemberId> members_of(const Replica& replica) {
   std::vector<MemberId> members = raft::all_members(replica.raft().conf_state());
   for (const auto& [id, member] : replica.members().all()) {
-    if (!raft::contains(members, id)) members.push_back(id);
+    if (!std::ranges::contains(members, id)) members.push_back(id);
   }
   std::erase(members, replica.config().member);
   members.insert(members.begin(), replica.config().member);

@@ -220,7 +220,7 @@ Violation FinalPhase::with_recoverability(Violation violation) const {
   std::vector<MemberId> running;
   for (std::size_t i = 0; i < machines_.size(); ++i) {
     const Machine& machine = *machines_[i];
-    const bool is_broken = std::find(rest_.begin(), rest_.end(), i) != rest_.end();
+    const bool is_broken = std::ranges::contains(rest_, i);
     if (machine.is_admitted() && !is_broken) running.push_back(machine.id());
   }
   violation.message += " (" + stage_.oracles.raft().durable_logs.verdict(running, configurations()) + ")";

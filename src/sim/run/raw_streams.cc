@@ -69,7 +69,7 @@ std::string ping_in_backlog(Simulation& simulation) {
       "GET /v3/watch HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
       "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: c2ltdWxhdGVkIGNsaWVudA==\r\n\r\n" +
           short_frame('\x81', R"({"create_request":{"key":"AA==","range_end":"AA==","start_revision":1}})"),
-      patience, [&] { return line.received.find("events") != std::string::npos; });
+      patience, [&] { return line.received.contains("events"); });
   line.exchange(short_frame('\x89', "ping"), patience, [] { return false; });
   const std::size_t pong_at = line.received.find("\x8a\x04ping");
   if (pong_at == std::string::npos) return "no pong has arrived\n";

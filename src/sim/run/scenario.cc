@@ -69,7 +69,7 @@ std::vector<std::string> settings(const Plan& plan) {
   const std::string lines = describe(plan);
   for (std::string_view left = lines; !left.empty();) {
     const std::string line(take_line(left));
-    if (usual.find("\n" + line + "\n") == std::string::npos) out.push_back(line);
+    if (!usual.contains("\n" + line + "\n")) out.push_back(line);
   }
   return out;
 }

@@ -135,7 +135,7 @@ TEST_CASE("a run on fewer members keeps the actions that are possible there") {
   keep_members(draft, 3);
   CHECK(draft.plan()->machines() == 3);
   CHECK(text_of_steps(draft).starts_with("boot member=2\ncut 1>3\nput k "));
-  CHECK(text_of_steps(draft).find(" member=1 ") != std::string::npos);
+  CHECK(text_of_steps(draft).contains(" member=1 "));
 }
 
 TEST_CASE("a transaction is replaced by the operations of one branch") {
@@ -223,8 +223,8 @@ TEST_CASE("an anonymized draft has no text and no id of the original, and all of
     Draft anonymous = original;
     anonymize(anonymous, seed % 2 == 0);
     for (const char* secret : {"SE", "ET", "7777"}) {
-      REQUIRE(text_of_steps(original).find(secret) != std::string::npos);
-      REQUIRE(text_of_steps(anonymous).find(secret) == std::string::npos);
+      REQUIRE(text_of_steps(original).contains(secret));
+      REQUIRE(!text_of_steps(anonymous).contains(secret));
     }
     REQUIRE((relations_in(anonymous) == relations_in(original)));
   }

@@ -130,7 +130,7 @@ bool ChildTrials::passes_elsewhere(const Draft& draft) const {
     ::execl(options_.other_binary.c_str(), options_.other_binary.c_str(), "run", "--plan", path.c_str(), nullptr);
   });
   std::remove(path.c_str());
-  return end.output.find("\nPASS plan=") != std::string::npos;
+  return end.output.contains("\nPASS plan=");
 }
 
 void ChildTrials::on_smaller(const Draft& draft) {

@@ -83,8 +83,8 @@ int write_report(const Options& options, const WrittenRun& run) {
   painter.after_step(simulation);
   std::signal(SIGABRT, SIG_DFL);
   const auto& violation = simulation.violation();
-  const std::string verdict = violation ? "FAIL " + oracle_text(violation->oracle) + " at " +
-                                              seconds_text(violation->at) + ": " + violation->message
+  const std::string verdict = violation              ? "FAIL " + oracle_text(violation->oracle) + " at " +
+                                                           seconds_text(violation->at) + ": " + violation->message
                               : simulation.is_over() ? "PASS"
                                                      : "stopped at " + seconds_text(simulation.now());
   return page.write(verdict) ? 0 : 2;

@@ -14,8 +14,7 @@ constexpr Duration frozen_min = Duration::milliseconds(50);
 std::optional<WallTime> parse_time_near(const std::string& text, WallTime near) {
   if (const auto time = tools::parse_time(text)) return time;
   const WallTime now = tools::wall_clock();
-  if (text.find(':') == std::string::npos && text.find('-') == std::string::npos)
-    return tools::parse_typed_time(text, now);
+  if (!text.contains(':') && !text.contains('-')) return tools::parse_typed_time(text, now);
   const auto time =
       tools::parse_typed_time(explain::wall_text(near).substr(0, 11) + text + (text.ends_with('Z') ? "" : "Z"), now);
   if (!time) return std::nullopt;

@@ -38,7 +38,7 @@ std::optional<std::string> read_text_file(const std::string& path) {
     return std::nullopt;
   }
   const std::optional<std::string> decoded = decode_saved_text(text);
-  if (decoded && is_utf8(*decoded) && decoded->find('\0') == std::string::npos) return clean_text(*decoded);
+  if (decoded && is_utf8(*decoded) && !decoded->contains('\0')) return clean_text(*decoded);
   std::fprintf(stderr, "%s is not valid text; save it as UTF-8\n", path.c_str());
   return std::nullopt;
 }

@@ -121,7 +121,7 @@ bool Http1Line::read_head() {
 
 bool Http1Line::read_whole() {
   if (in_.size() < number_in(header("Content-Length"))) return false;
-  if (status_ == "503" && in_.find("too many connections") != std::string::npos) {
+  if (status_ == "503" && in_.contains("too many connections")) {
     connection_.reset();
     std::exchange(exchange_, nullptr)->end(std::string(too_many_connections));
     return false;

@@ -38,7 +38,7 @@ bool is_json_error(BytesView line) { return line.starts_with(R"({"error":)"); }
 /// The message of an error, with its quotes. Protobuf's Struct would find it, but its map is seeded by a clock.
 BytesView quoted_message(BytesView error) {
   constexpr BytesView name = R"("message":)";
-  if (error.find(name) == BytesView::npos) return error;
+  if (!error.contains(name)) return error;
   error.remove_prefix(error.find(name) + name.size());
   std::size_t end = 1;
   while (end < error.size() && error[end] != '"') end += error[end] == '\\' ? 2 : 1;
@@ -105,7 +105,7 @@ void read_json_line(BytesView line, Exchange& exchange) {
     line = line.substr(wrapper.size(), line.size() - wrapper.size() - 1);
   }
   // Protobuf's parser would merge them. Others keep only one.
-  if (line.find(R"(,"header":)") != BytesView::npos) exchange.fault = "a response has two headers";
+  if (line.contains(R"(,"header":)")) exchange.fault = "a response has two headers";
   const std::unique_ptr<Message> response = new_response(exchange.method);
   parse_json(line, *response, exchange);
   exchange.messages.push_back(response->SerializeAsString());

@@ -52,7 +52,7 @@ class FileImage::Verdict {
       case CrashFate::lost:
         return 0;
       case CrashFate::prefix: {
-        const bool is_torn_here = std::find(candidates.begin(), candidates.end(), prefix_) != candidates.end();
+        const bool is_torn_here = std::ranges::contains(candidates, prefix_);
         return is_torn_here && prng_.chance(1, 2) ? prefix_ + 1 : prefix_;
       }
       case CrashFate::reordered:

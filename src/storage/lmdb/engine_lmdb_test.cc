@@ -235,8 +235,8 @@ TEST_CASE("a full file is an error that names the file and the limit, and durabl
       if (status) ++main;
       if (!status) refusal = status.error().message();
     }
-    CHECK(refusal.find(rig.path() + " is full") != std::string::npos);
-    CHECK(refusal.find("engine_file_bytes_max") != std::string::npos);
+    CHECK(refusal.contains(rig.path() + " is full"));
+    CHECK(refusal.contains("engine_file_bytes_max"));
   }
   CHECK(main > 20);
   CHECK(contents_of(*rig.opened()).size() == main);
@@ -296,14 +296,14 @@ TEST_CASE("a file of a newer format, a foreign, an empty and a truncated file ar
     newer[at + 17] = '3';
   }
   rig.replace(newer);
-  CHECK(rig.refusal().find(rig.path() + " cannot be served: it has format 3") != std::string::npos);
+  CHECK(rig.refusal().contains(rig.path() + " cannot be served: it has format 3"));
   for (const std::string& bytes :
        {std::string(100'000, 'x'), good.substr(0, 6000), good.substr(0, good.size() / 2), std::string(8192, '\0')}) {
     rig.replace(bytes);
-    CHECK(rig.refusal().find(rig.path() + " is damaged") != std::string::npos);
+    CHECK(rig.refusal().contains(rig.path() + " is damaged"));
   }
   rig.replace("");
-  CHECK(rig.refusal().find(rig.path()) != std::string::npos);
+  CHECK(rig.refusal().contains(rig.path()));
   rig.replace(good);
   CHECK(contents_of(*rig.opened()).size() == 1'000);
 }
@@ -315,7 +315,7 @@ TEST_CASE("the check of a file also works if SIGCHLD is ignored, as some parent 
   CHECK(contents_of(*rig.opened()).empty());
   const std::string good = rig.bytes();
   rig.replace(good.substr(0, 6000));
-  CHECK(rig.refusal().find(rig.path() + " is damaged") != std::string::npos);
+  CHECK(rig.refusal().contains(rig.path() + " is damaged"));
   std::signal(SIGCHLD, former);
 }
 
@@ -352,7 +352,7 @@ TEST_CASE(
     auto engine = rig.open();
     if (!engine) {
       ++refused;
-      REQUIRE_MESSAGE(engine.error().message().find("data.mdb") != std::string::npos, engine.error().message());
+      REQUIRE_MESSAGE(engine.error().message().contains("data.mdb"), engine.error().message());
       continue;
     }
     const Contents found = contents_of(*engine.value());
@@ -439,7 +439,7 @@ TEST_CASE("defragmenting frees unused space and changes nothing else") {
   std::filesystem::create_directories(next + "/in the way");
   const auto blocked = engine->defragment();
   REQUIRE(blocked);
-  CHECK(blocked.value().find("next.tmp") != std::string::npos);
+  CHECK(blocked.value().contains("next.tmp"));
   CHECK(contents_of(*engine) == contents);
   std::filesystem::remove_all(next);
 

@@ -96,9 +96,9 @@ struct Sizes final : port::RowVisitor {
 
 TEST_CASE_FIXTURE(LargeRecords, "a file has format 1 until its first large value, and a start reads only outlines") {
   put(1, 1);
-  CHECK(bytes().find("metastore-engine 2") == std::string::npos);
+  CHECK(!bytes().contains("metastore-engine 2"));
   put(2, 6);
-  CHECK(bytes().find("metastore-engine 2") != std::string::npos);
+  CHECK(bytes().contains("metastore-engine 2"));
   open();
   for (const bool are_outlined : {true, false}) {
     Sizes sizes(are_outlined);

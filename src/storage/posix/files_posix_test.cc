@@ -58,7 +58,7 @@ TEST_CASE("a data directory is created with its parents, accessible only to its 
 
   const auto second = PosixFiles::open_exclusively(path);
   REQUIRE_FALSE(second.ok());
-  CHECK(second.error().message().find("another process is using the data directory " + path) != std::string::npos);
+  CHECK(second.error().message().contains("another process is using the data directory " + path));
   CHECK(PosixFiles::open_existing(path).ok());
   files.value().reset();
   CHECK(PosixFiles::open_exclusively(path).ok());

@@ -206,7 +206,7 @@ TEST_CASE("archive: no flipped bit, cut or missing file gives a wrong state, and
       folder.files.contents[name] = bytes;
     }
     folder.files.contents.erase(name);
-    CHECK(named().find(" is missing") != std::string::npos);
+    CHECK(named().contains(" is missing"));
     folder.files.contents = whole;
   }
 }

@@ -23,7 +23,7 @@ ClientSettings client_settings(cli::Arguments& flags) {
   const bool prefers_tls = !flags.is_on("insecure-transport") || settings.tls != net::TlsSettings();
   const std::string endpoints = flags.text("endpoints");
   for (const std::string_view endpoint : parts_of(endpoints)) {
-    const bool has_scheme = endpoint.find(":/") != std::string_view::npos;
+    const bool has_scheme = endpoint.contains(":/");
     const auto url = parse_url((has_scheme ? "" : prefers_tls ? "https://" : "http://") + std::string(endpoint));
     if (url) settings.endpoints.push_back(url.value());
     if (!url) flags.refuse("--endpoints: " + url.error());

@@ -50,8 +50,7 @@ std::optional<absl::Duration> parse_age(std::string text) {
     double count = 0;
     if (!absl::SimpleAtod(take_run(text, "0123456789."), &count)) return std::nullopt;
     const std::string word = " " + take_run(text, "abcdefghijklmnopqrstuvwxyz") + " ";
-    const auto* const unit =
-        std::ranges::find_if(units, [&](const auto& one) { return one.first.find(word) != std::string_view::npos; });
+    const auto* const unit = std::ranges::find_if(units, [&](const auto& one) { return one.first.contains(word); });
     if (unit == std::end(units)) return std::nullopt;
     age += unit->second * count;
   } while (!text.empty());
@@ -115,8 +114,8 @@ std::optional<WallTime> parse_typed_time(std::string_view typed, WallTime wall_n
   if (!zone) return std::nullopt;
   const auto date = [&](int days_ago) { return absl::FormatCivilTime(absl::ToCivilDay(now, *zone) - days_ago) + " "; };
   text = absl::StrReplaceAll(text, {{"today ", date(0)}, {"yesterday ", date(1)}, {"t", " "}, {",", "."}});
-  const bool has_date = text.find('-') != std::string::npos;
-  if (!has_date && text.find(':') == std::string::npos) return std::nullopt;
+  const bool has_date = text.contains('-');
+  if (!has_date && !text.contains(':')) return std::nullopt;
   std::optional<absl::Time> time = parse_in_zone(has_date ? text : date(0) + text, *zone);
   if (!has_date && time > now) time = parse_in_zone(date(1) + text, *zone);
   return time ? wall_time_of(*time) : std::nullopt;

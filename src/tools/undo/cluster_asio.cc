@@ -25,7 +25,7 @@ constexpr Duration progress_wait_max = Duration::seconds(3);
 constexpr Duration search_time_max = Duration::seconds(60);
 
 bool is_too_large(const server::CallFailure& failure) {
-  return is(failure, ErrorCode::request_too_large) || failure.text.find("larger than max") != std::string::npos;
+  return is(failure, ErrorCode::request_too_large) || failure.text.contains("larger than max");
 }
 
 /// Earlier releases of etcd report a watch's progress before its events (etcd issue 15220), or never (17507).

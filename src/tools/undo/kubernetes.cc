@@ -37,8 +37,8 @@ std::optional<kv::WireReader> field_at(BytesView value, std::initializer_list<st
 
 /// Custom resources are stored as JSON.
 DeletionMark mark_of_json(BytesView value) {
-  if (value.find("\"apiVersion\"") == BytesView::npos) return DeletionMark::unreadable;
-  if (value.find("\"deletionTimestamp\"") == BytesView::npos) return DeletionMark::absent;
+  if (!value.contains("\"apiVersion\"")) return DeletionMark::unreadable;
+  if (!value.contains("\"deletionTimestamp\"")) return DeletionMark::absent;
   const nlohmann::json object = nlohmann::json::parse(value, nullptr, false);
   const auto metadata = object.find("metadata");
   if (metadata == object.end()) return DeletionMark::unreadable;
@@ -54,7 +54,7 @@ std::optional<ObjectKey> object_key(BytesView root, BytesView key) {
   if (slash == BytesView::npos) return std::nullopt;
   // Only a group has a dot. Services and endpoints are in services/specs and services/endpoints.
   const BytesView first = key.substr(root.size(), slash - root.size());
-  if (first == "services" || first.find('.') != BytesView::npos) slash = key.find('/', slash + 1);
+  if (first == "services" || first.contains('.')) slash = key.find('/', slash + 1);
   if (slash == BytesView::npos) return std::nullopt;
   const BytesView rest = key.substr(slash + 1);
   const bool has_namespace = first != "namespaces" && std::ranges::count(rest, '/') == 1;

@@ -293,7 +293,7 @@ TEST_CASE("the preview names the keys that stay lost or come back stale, and the
   REQUIRE(warnings.size() == 3);
   CHECK(warnings[0].keys == Texts{"stale"});
   CHECK(warnings[1].keys == Texts{"lost"});
-  CHECK(warnings[2].text.find("13 to 15") != std::string::npos);
+  CHECK(warnings[2].text.contains("13 to 15"));
 }
 
 TEST_CASE("a namespace has its own keys only, and no key is passed over") {
@@ -392,7 +392,7 @@ TEST_CASE("a wrong command line is refused with its reason") {
     const auto command = parse(arguments);
     REQUIRE(!command.ok());
     CHECK(command.error().status == 2);
-    CHECK(command.error().to_stderr.find(reason) != std::string::npos);
+    CHECK(command.error().to_stderr.contains(reason));
   }
 }
 

@@ -67,7 +67,7 @@ void StateComparison::run(Instant now, Effects& effects) {
   for (const StateHashes::Suspect& suspect : hashes_.judge(now, state_.raft.conf_state().voters)) {
     const kv::Alarm alarm{kv::AlarmType::corrupt, suspect.member};
     // An alarm behind the member's removal would outlast its replacement.
-    const bool is_member = raft::contains(raft::all_members(state_.raft.conf_state()), suspect.member);
+    const bool is_member = std::ranges::contains(raft::all_members(state_.raft.conf_state()), suspect.member);
     if (!is_member || state_.applier->alarms().is_raised(alarm)) continue;
     LogLine line{
         LogLevel::error,

@@ -40,7 +40,7 @@ bool StateVote::may_send_snapshots(Instant now) const {
     return true;
   const std::vector<MemberId>& voters = state_.raft.conf_state().voters;
   const auto can_compare = [&](const raft::PeerStatus& peer) {
-    return !peer.is_snapshotted && raft::contains(voters, peer.id) && changes_.is_connected(peer.id, now);
+    return !peer.is_snapshotted && std::ranges::contains(voters, peer.id) && changes_.is_connected(peer.id, now);
   };
   return (1 + std::ranges::count_if(state_.raft.peers(), can_compare)) * 2 <= std::ssize(voters);
 }

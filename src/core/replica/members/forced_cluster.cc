@@ -20,7 +20,7 @@ std::optional<raft::LogWrite> force_new_cluster(Recovered& recovered, MemberId s
         {log.hard_state.term, index, raft::EntryType::conf_change, encode({kind, {.id = member}}, 0)});
     conf = raft::changed(conf, write.append.back());
   };
-  if (!raft::contains(conf.voters, self)) change(MembershipChange::Kind::promote, self);
+  if (!std::ranges::contains(conf.voters, self)) change(MembershipChange::Kind::promote, self);
   for (const MemberId other : raft::all_members(conf)) {
     if (other != self) change(MembershipChange::Kind::remove, other);
   }

@@ -39,7 +39,7 @@ void LeaderTransfers::answer_finished(Effects& effects) {
 std::vector<raft::PeerStatus> LeaderTransfers::reachable_voters(Instant now) const {
   std::vector<raft::PeerStatus> peers = state_.raft.peers();
   std::erase_if(peers, [&](const raft::PeerStatus& peer) {
-    return !raft::contains(state_.raft.conf_state().voters, peer.id) ||
+    return !std::ranges::contains(state_.raft.conf_state().voters, peer.id) ||
            now >= peer.heard + state_.config.election_timeout;
   });
   return peers;

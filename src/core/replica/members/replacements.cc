@@ -111,12 +111,12 @@ bool Replacements::is_table_current() const {
 bool Replacements::is_second_voter(MemberId member) const {
   const raft::Raft& raft = state_.raft;
   const std::vector<MemberId>& voters = raft.conf_state().voters;
-  if (voters.size() != 2 || !raft::contains(voters, member) || !raft::contains(voters, state_.config.member) ||
-      state_.applied_index < raft.compacted_index())
+  if (voters.size() != 2 || !std::ranges::contains(voters, member) ||
+      !std::ranges::contains(voters, state_.config.member) || state_.applied_index < raft.compacted_index())
     return false;
   // An uncommitted change of the voters may be undone, and the former voters have quorums without this member.
   const auto keeps_role = [&](const auto& entry) {
-    return !entry.second.is_learner == raft::contains(voters, entry.first);
+    return !entry.second.is_learner == std::ranges::contains(voters, entry.first);
   };
   if (!std::ranges::all_of(state_.members.all(), keeps_role) || state_.members.find(state_.config.member) == nullptr)
     return false;
@@ -131,7 +131,7 @@ bool Replacements::is_second_voter(MemberId member) const {
 bool Replacements::has_majority_without(Instant now, MemberId member) const {
   const std::vector<MemberId>& voters = state_.raft.conf_state().voters;
   const auto answering = std::ranges::count_if(state_.raft.peers(), [&](const raft::PeerStatus& peer) {
-    return peer.id != member && raft::contains(voters, peer.id) && changes_.is_connected(peer.id, now) &&
+    return peer.id != member && std::ranges::contains(voters, peer.id) && changes_.is_connected(peer.id, now) &&
            peer.match_index != LogIndex() && now < peer.heard + state_.config.election_timeout;
   });
   const int self = member == state_.config.member ? 0 : 1;

@@ -26,7 +26,8 @@ std::uint64_t backlog(const raft::Raft& raft, std::uint64_t appended) {
 /// No proposal of a member follows its removal in the log. So the removal proves all its remaining proposals lost.
 bool accepts_from(const raft::Raft& raft, MemberId origin) {
   const raft::ConfState& conf = raft.conf_state();
-  return raft.accepts_proposals() && (raft::contains(conf.voters, origin) || raft::contains(conf.learners, origin));
+  return raft.accepts_proposals() &&
+         (std::ranges::contains(conf.voters, origin) || std::ranges::contains(conf.learners, origin));
 }
 
 }  // namespace

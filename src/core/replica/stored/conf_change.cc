@@ -216,7 +216,7 @@ std::optional<ErrorCode> objection(const Members& members, const MembershipChang
     if (member.is_learner) ++learners;
     if (id == change.member.id) continue;
     for (const std::string& url : change.member.peer_urls) {
-      const bool is_taken = std::find(member.peer_urls.begin(), member.peer_urls.end(), url) != member.peer_urls.end();
+      const bool is_taken = std::ranges::contains(member.peer_urls, url);
       if (is_taken) return ErrorCode::peer_url_exists;
     }
   }

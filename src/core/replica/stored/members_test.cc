@@ -50,7 +50,7 @@ TEST_CASE("ids above 2^53 survive encoding as JSON") {
   const auto entry = bootstrap_entries({founder(large, "large")})[0];
   REQUIRE(message.ParseFromArray(entry.data.data(), static_cast<int>(entry.data.size())));
   CHECK(message.node_id() == large);
-  CHECK(message.context().find("10276657743932975437") != std::string::npos);
+  CHECK(message.context().contains("10276657743932975437"));
 }
 
 TEST_CASE("the table applies etcd's changes: add as learner, update, remove") {

@@ -26,7 +26,7 @@ Principal principal_of(const auth::Caller& caller) { return {std::string(caller.
 Ruling answer_of_watch(const Chunk& chunk) {
   if (chunk.parts.empty()) return std::nullopt;
   for (const ErrorCode denial : denials) {
-    if (chunk.parts.front().view().find(text(denial)) != BytesView::npos) return denial;
+    if (chunk.parts.front().view().contains(text(denial))) return denial;
   }
   return std::nullopt;
 }
@@ -43,7 +43,7 @@ void AccessOracle::on_input(std::uint64_t machine, const Input& input, const Rep
       [&](const ClientRequest& request) {
         // The archive and the health checks read as the member. No client gets those responses.
         if (request.caller.kind == CallerKind::member && request.method == kv::Method::range) return;
-        if (request.message.view().find(password_mark) != BytesView::npos) complain("a password has reached the core");
+        if (request.message.view().contains(password_mark)) complain("a password has reached the core");
         begin(view, view.calls[request.id] = {request.method, request.caller}, input.now, request.message.view(),
               replica);
       },

@@ -198,7 +198,7 @@ class LeaseCheck {
     const std::set<std::int64_t> listed(ids.begin(), ids.end());
     const auto& known = history_.leases();
     for (const std::int64_t id : listed) {
-      const bool is_known = std::find(known.begin(), known.end(), id) != known.end();
+      const bool is_known = std::ranges::contains(known, id);
       if (!is_known && !has_unknown_ids_) fail(operation.returned, id, "it is listed but was never granted");
     }
     if (listed.size() != ids.size()) fail(operation.returned, ids.front(), "the list that it is in is wrong");

@@ -7,10 +7,6 @@
 namespace metastore::sim {
 namespace {
 
-bool contains(const std::vector<MemberId>& members, MemberId id) {
-  return std::find(members.begin(), members.end(), id) != members.end();
-}
-
 bool reaches(const RunningMember& one, const RunningMember& other) {
   return one.id == other.id || one.speaks_to.contains(other.id);
 }
@@ -142,7 +138,7 @@ bool ServiceOracle::is_announced(Instant now, MemberId leader, std::vector<Runni
 ServiceOracle::View ServiceOracle::look(const std::vector<RunningMember>& running) {
   std::vector<const RunningMember*> electors;
   for (const RunningMember& member : running) {
-    if (contains(member.voters, member.id)) electors.push_back(&member);
+    if (std::ranges::contains(member.voters, member.id)) electors.push_back(&member);
   }
   for (const RunningMember* one : electors) {
     std::vector<const RunningMember*> group;

@@ -65,8 +65,7 @@ void ServiceObserver::on_turn(const ReplicaStatus& status, const Effects& effect
   }
   if (served && !serves_) {
     const std::vector<MemberId>& voters = raft.conf_state().voters;
-    const bool is_removed = std::find(voters.begin(), voters.end(), subject_.id) == voters.end() &&
-                            raft.conf_index() <= status.commit_index;
+    const bool is_removed = !std::ranges::contains(voters, subject_.id) && raft.conf_index() <= status.commit_index;
     has_resigned_ = status.is_handing_over || is_removed;
     has_resigned_ ? service_.on_leader_leaving(now, subject_.id) : service_.on_fault(now);
   }

@@ -33,7 +33,7 @@ bool StuckLeaderOracle::can_append(Instant now) const {
 bool StuckLeaderOracle::find_entry(BytesView request, LogIndex& next) const {
   const raft::Raft& raft = replica_.raft();
   for (LogIndex at = next; at <= raft.last_index(); at = at.next()) {
-    if (raft.entry(at).data.view().find(request) == BytesView::npos) continue;
+    if (!raft.entry(at).data.view().contains(request)) continue;
     next = at.next();
     return true;
   }

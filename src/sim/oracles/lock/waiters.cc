@@ -61,7 +61,7 @@ void WaiterOracle::on_watch_ended(RequestId stream) {
 
 void WaiterOracle::on_step(const ClientRequest& request) {
   if (request.id < api::first_recipe_step) return;
-  const auto names = [&](BytesView key) { return request.message.view().find(key) != BytesView::npos; };
+  const auto names = [&](BytesView key) { return request.message.view().contains(key); };
   // A call that has granted its own lease revokes it instead.
   std::erase_if(unattended_,
                 [&](const auto& left) { return names(left.first) || request.method == kv::Method::lease_revoke; });

@@ -71,7 +71,7 @@ bool DurableLogs::holds(MemberId member, LogIndex index, Term term) const {
 
 std::string DurableLogs::verdict(const std::vector<MemberId>& running,
                                  const std::vector<std::vector<MemberId>>& configurations) const {
-  const auto runs = [&](MemberId id) { return std::find(running.begin(), running.end(), id) != running.end(); };
+  const auto runs = [&](MemberId id) { return std::ranges::contains(running, id); };
   for (const std::vector<MemberId>& voters : configurations) {
     const auto there = static_cast<std::size_t>(std::count_if(voters.begin(), voters.end(), runs));
     if (voters.empty() || there * 2 > voters.size()) continue;

@@ -155,7 +155,7 @@ void RaftObserver::check_moves(const ReplicaStatus& status, const Effects& effec
     const std::optional<MemberId> target = elections.move_of(subject_.id, reply.id);
     if (!answer || !target) continue;
     const std::vector<MemberId>& voters = subject_.replica().raft().conf_state().voters;
-    const bool is_voter = std::find(voters.begin(), voters.end(), *target) != voters.end();
+    const bool is_voter = std::ranges::contains(voters, *target);
     subject_.verdict.take(
         elections.on_move_answered(subject_.loop->now(), subject_.id, reply.id, *answer,
                                    {status.leader, is_voter, subject_.replica().config().election_timeout}));

@@ -33,7 +33,7 @@ void TransferOracle::on_turn(const ReplicaStatus& status, const Effects& effects
   if (owes_transfer_ && !status.is_handing_over && std::ranges::any_of(raft.peers(), could_lead))
     subject_.verdict.fail({Oracle::transfer_ends, subject_.world.now(), "a leader that stops begins no transfer"});
 
-  const bool is_removed = std::ranges::find(voters, subject_.id) == voters.end();
+  const bool is_removed = !std::ranges::contains(voters, subject_.id);
   const bool is_committed = raft.conf_index() <= status.commit_index;
   const bool has_left = std::exchange(was_leaving_, status.is_leader && is_removed) && is_committed;
   left_ += has_left;

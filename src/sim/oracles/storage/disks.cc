@@ -10,7 +10,7 @@ std::optional<Violation> DiskOracle::on_refused(Instant now, std::string_view me
   const bool is_log = damaged.starts_with("member/wal/");
   // An engine whose newest checkpoint is damaged can open the one before. Then the message names the checkpoint.
   const bool is_engine = damaged.starts_with("member/db/");
-  const auto names = [message](std::string_view text) { return message.find(text) != std::string_view::npos; };
+  const auto names = [message](std::string_view text) { return message.contains(text); };
   const bool is_refused_by_name =
       !damaged.empty() && (names(damaged) || (is_log && names("the log in member/wal ends at")) ||
                            (is_engine && names("the checkpoint in member/db ends at")));

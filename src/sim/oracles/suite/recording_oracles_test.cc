@@ -88,7 +88,7 @@ struct Recorded {
   void expect(Oracle oracle, std::string_view words) const {
     INFO(found);
     CHECK(found.starts_with(oracle_name(oracle)));
-    CHECK(found.find(words) != std::string::npos);
+    CHECK(found.contains(words));
   }
 
   RecordedClusterOracle& cluster;
@@ -329,7 +329,7 @@ TEST_CASE("a replay finds an entry that changes other keys than the model, or th
   SUBCASE("keys") {
     member.ask(Put{"a", "old"});
     forge(member.applied.changes.at(0).record, "old", "odd");
-    CHECK(expected_state.follow(member.applied, {}, result).value().text.find("stores a=odd") != std::string::npos);
+    CHECK(expected_state.follow(member.applied, {}, result).value().text.contains("stores a=odd"));
   }
   SUBCASE("user") {
     member.caller = auth::Caller::user("ann");
@@ -401,7 +401,7 @@ TEST_CASE("merged replays find members that disagree, and reads that are stale b
   SUBCASE("leaders") { Recorded(cluster, 2, MemberId(8)).expect(Oracle::one_leader_one_log, "and so does m"); }
   SUBCASE("but a forced cluster may repeat a term") {
     cluster.on_forced();
-    CHECK(Recorded(cluster, 2, MemberId(8)).found.find("and so does") == std::string::npos);
+    CHECK(!Recorded(cluster, 2, MemberId(8)).found.contains("and so does"));
   }
   SUBCASE("states") {
     Recorded second(cluster, 2);
