@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/limit_line.h"
 #include "core/kv/command.h"
 #include "core/kv/cost.h"
 #include "core/kv/request.h"
@@ -41,7 +42,8 @@ void ExcuseOracle::on_input(const Input& input) {
 std::string_view ExcuseOracle::on_turn(const ReplicaStatus& status, const Effects& effects) {
   for (const std::string_view wrong :
        {check_workers(effects), check_fetches(status, effects), check_queues(effects), check_snapshots(status, effects),
-        check_held_entries(effects), check_offer(status, effects), check_alarms(status), check_removal(effects)}) {
+        check_held_entries(effects), check_held_records(effects), check_offer(status, effects), check_alarms(status),
+        check_removal(effects)}) {
     if (!wrong.empty()) return wrong;
   }
   return {};
@@ -125,6 +127,20 @@ std::string_view ExcuseOracle::check_held_entries(const Effects& effects) {
   }
   const auto is_in_vain = [&](const auto& offer) { return offer.second < replica.raft().floor_index(); };
   return std::ranges::any_of(offered_, is_in_vain) ? "drops entries that a peer needs after its snapshot" : "";
+}
+
+std::string_view ExcuseOracle::check_held_records(const Effects& effects) {
+  // With sockets, the clients can make the memory tight.
+  if (subject_.plan.limits.memory_bytes_max >= no_bound || subject_.plan.uses_sockets) return {};
+  const Replica& replica = subject_.replica();
+  std::uint64_t failures = 0;
+  for (const auto& [peer, counts] : replica.metrics().counts.snapshots_sent)
+    failures += std::ranges::count(replica.raft().conf_state().voters, peer) > 0 ? counts.failures : 0;
+  const bool has_failed = std::exchange(failed_snapshots_, failures) < failures;
+  const bool is_for_memory = std::ranges::count(effects.log_lines, &Limits::memory_bytes_max, limit_of) > 0;
+  return has_failed && is_for_memory && !pressure_.may_be_full(12)
+             ? "gives up a voter's snapshot although it has memory"
+             : "";
 }
 
 std::string_view ExcuseOracle::check_offer(const ReplicaStatus& status, const Effects& effects) const {

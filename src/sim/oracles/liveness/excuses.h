@@ -41,6 +41,8 @@ class ExcuseOracle {
   std::string_view check_snapshots(const ReplicaStatus& status, const Effects& effects);
   /// A leader keeps the entries after a snapshot for a peer that answers, however little memory it has.
   std::string_view check_held_entries(const Effects& effects);
+  /// It keeps the compacted records for a voter until its memory is tight.
+  std::string_view check_held_records(const Effects& effects);
   /// A member may refuse only an outdated or damaged snapshot.
   std::string_view check_offer(const ReplicaStatus& status, const Effects& effects) const;
   std::string_view check_alarms(const ReplicaStatus& status);
@@ -57,6 +59,7 @@ class ExcuseOracle {
   std::uint64_t queued_bytes_ = 0;        ///< For all peers, with the messages of the last turn.
   std::optional<Envelope> offer_;         ///< The last offer of a snapshot to this member.
   std::map<MemberId, LogIndex> offered_;  ///< The snapshots that this member is sending.
+  std::uint64_t failed_snapshots_ = 0;    ///< For voters.
   bool has_lost_entries_ = false;
   bool is_still_full_ = false;  ///< Its memory was full, and it has freed little since.
   LogIndex compacted_ = subject_.replica().raft().compacted_index();
