@@ -15,8 +15,8 @@ from tests import ROOT
 from tests.leftovers import temporary_directory
 from tests.namespaces import unshared
 
-TOOLS = ["awk", "basename", "bash", "cat", "dirname", "chmod", "env", "find", "grep", "ln", "mkdir", "nproc", "rm", "sed",
-         "tail", "tee", "tr", "xargs"]
+TOOLS = ["awk", "basename", "bash", "cat", "dirname", "chmod", "env", "find", "grep", "ln", "mkdir", "nproc", "rm",
+         "sed", "tail", "tee", "tr", "xargs"]
 LOGGED = '#!/usr/bin/env bash\necho "$(basename "$0") $*" >>"$LOG"\n'
 STAND_INS = {
     # Everything is installed but what $MISSING names.
