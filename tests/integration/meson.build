@@ -15,18 +15,16 @@ slow = {'suite': 'slow', 'timeout': 300}
 ecosystem = {'suite': 'ecosystem', 'timeout': 900}
 engines = {'lmdb': [], 'memory': ['METASTORE_TEST_ENGINE=memory'] + no_threads}
 
-# Debian's own Python, since another one on the path does not see Debian's gRPC module.
-grpc_python = find_program('/usr/bin/python3', 'python3')
-differential = [python_test.full_path(), files('differential_test.py')]
+differential = files('differential_test.py')
 foreach name, options : {'gRPC': [], 'JSON': ['--json']}
-  test('differential, current etcd by ' + name, grpc_python, kwargs: ecosystem,
+  test('differential, current etcd by ' + name, python_test, kwargs: ecosystem,
     args: [differential, current_etcd, '--seeds', '1', '20', options], depends: [metastore, metastore_sim, descriptors])
 endforeach
 foreach engine, suite : {'lmdb': quick, 'memory': slow}
   env = engines[engine]
   test('etcdctl session, ' + engine, python_test, args: files('etcdctl_session_test.py'), env: env, kwargs: suite,
     depends: metastore)
-  test('differential, ' + engine, grpc_python, args: differential, env: env, kwargs: suite,
+  test('differential, ' + engine, python_test, args: differential, env: env, kwargs: suite,
     depends: [metastore, metastore_sim, descriptors])
   # With the memory engine, the tests that restart a member do not exist.
   test('cluster, ' + engine, python_test, args: files('cluster_test.py'), env: env, kwargs: slow,
@@ -62,7 +60,7 @@ test('lists', python_test, args: files('lists_test.py'), kwargs: quick, depends:
 test('metrics', python_test, args: files('metrics_test.py'), kwargs: quick, depends: metastore)
 test('broken machine', python_test, args: files('broken_machine_test.py'), kwargs: slow,
   depends: [metastore, grpc_client])
-test('large answers', grpc_python, args: [python_test.full_path(), files('large_answers_test.py')], kwargs: slow,
+test('large answers', python_test, args: files('large_answers_test.py'), kwargs: slow,
   depends: [metastore, descriptors])
 test('hostile', python_test, args: files('hostile_test.py'), kwargs: slow, depends: [metastore, load_client])
 test('memory', python_test, args: files('memory_test.py'), kwargs: slow + {'timeout': 600},
@@ -89,7 +87,7 @@ test('older etcd', python_test, args: files('older_etcd_test.py'), kwargs: slow,
 test('sick member', python_test, args: files('sick_member_test.py'), kwargs: slow, depends: [metastore, metastore_sim])
 test('root password', python_test, args: files('root_password_test.py'), kwargs: slow, depends: metastore)
 test('age', python_test, args: files('age_test.py'), kwargs: slow, depends: [metastore, metastore_sim, load_client])
-test('false alarms', grpc_python, args: [python_test.full_path(), files('false_alarms_test.py')], kwargs: slow,
+test('false alarms', python_test, args: files('false_alarms_test.py'), kwargs: slow,
   depends: [metastore, metastore_sim, descriptors])
 test('follow', python_test, args: files('follow_test.py'), kwargs: slow, depends: [metastore, metastore_sim])
 test('shrink, traces', python_test, args: files('shrink_test.py'), kwargs: quick, depends: [metastore, metastore_sim])

@@ -4,8 +4,14 @@ spelling. An error is a dict with `code` and `message`."""
 import http.client
 import json
 import queue
+import sys
+import sysconfig
 import unittest
 
+from tests import ROOT
+
+# ./dev installs the modules there. Without it, those of this Python serve.
+sys.path.insert(1, sysconfig.get_path("platlib", "venv", {"platbase": ROOT / "build/grpc"}))
 try:
     import grpc
     from google.protobuf import descriptor_pb2, json_format, message_factory
