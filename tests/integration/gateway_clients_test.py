@@ -33,8 +33,8 @@ class GatewayClients(unittest.TestCase):
         cls.folder.chmod(0o755)
         cls.python = cls.folder / "venv/bin/python"
         pinned = Path(__file__).with_name("gateway_clients.txt")
-        # The system's Python, because USER may not be able to read the one that runs this test.
-        for command in (["/usr/bin/python3", "-m", "venv", cls.folder / "venv"],
+        # Without its links, because they may lead through a home directory that USER cannot read.
+        for command in ([os.path.realpath(sys.executable), "-m", "venv", cls.folder / "venv"],
                         [cls.python, "-m", "pip", "install", "--no-compile", "-r", pinned]):
             done = subprocess.run(command, capture_output=True, text=True, umask=0o022)
             if done.returncode != 0:
@@ -87,6 +87,10 @@ class GatewayClients(unittest.TestCase):
 
     @unittest.skipUnless(POSTGRES, "PostgreSQL is not installed (Debian: postgresql)")
     def test_patroni_elects_a_leader_and_fails_over(self):
+        try:
+            subprocess.run([self.python, "-c", ""], user=USER, check=True)
+        except PermissionError:
+            self.skipTest(f"the user {USER} cannot run {self.python.resolve()}")
         http = HttpClient(self, self.server.endpoint)
         ports = free_ports(4)
         first = Patroni(self, "first", *ports[:2])
