@@ -40,7 +40,7 @@ class Descriptor:
     def text(self, number: int) -> str:
         return b"".join(self.parts[number]).decode()
 
-    def children(self, number: int) -> list["Descriptor"]:
+    def children(self, number: int) -> list[Descriptor]:
         return [Descriptor(part) for part in self.parts[number]]
 
 
