@@ -1,7 +1,7 @@
-// The etcd, etcdctl and etcdutl that tests and ./dev bench compare with.
+// The etcd, etcdctl and etcdutl that tests and ./dev bench compare with. Their libraries stay those of etcd's release.
 module metastore/bench/etcd
 
-go 1.26.0
+go 1.27
 
 tool (
 	go.etcd.io/etcd/etcdctl/v3
