@@ -13,7 +13,7 @@ PIP = [[sys.executable, "-m", "venv", "venv"],
        ["venv/bin/python", "-m", "pip", "install", "--no-compile", "-r", "requirements.txt"]]
 DOWNLOADS = {
     "go": [[*GO, "mod", "download"]],
-    "java": [["mvn", "-B", "-q", "dependency:copy-dependencies"]],
+    "java": [["mvn", "-B", "-q", "enforcer:enforce", "dependency:copy-dependencies"]],
     "node": [["npm", "install", "--ignore-scripts"]],
     "rust": [["cargo", "fetch"]],
     "python": PIP,

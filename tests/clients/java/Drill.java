@@ -27,7 +27,7 @@ public class Drill {
   }
 
   static void report(String line) {
-    System.out.println(line.replace('\n', ' '));
+    IO.println(line.replace('\n', ' '));
   }
 
   static void put() throws Exception {
@@ -42,7 +42,7 @@ public class Drill {
     report("listed " + revision);
     var option = WatchOption.builder().isPrefix(true).withRevision(revision + 1).withCreateNotify(true).build();
     var ended = new CompletableFuture<Void>();
-    try (var watcher = client.getWatchClient().watch(bytes(PREFIX), option, response -> {
+    try (var _ = client.getWatchClient().watch(bytes(PREFIX), option, response -> {
       if (response.isCreatedNotify()) report("created " + response.getHeader().getRevision());
       response.getEvents().forEach(event -> report("event " + event.getKeyValue().getModRevision()));
     }, error -> {
@@ -56,12 +56,12 @@ public class Drill {
   static void lease(long ttl) throws Exception {
     long id = client.getLeaseClient().grant(ttl).get(5, SECONDS).getID();
     var ended = new CompletableFuture<Void>();
-    var observer = Observers.<LeaseKeepAliveResponse>builder().onNext(response -> report("renewed " + id))
+    var observer = Observers.<LeaseKeepAliveResponse>builder().onNext(_ -> report("renewed " + id))
         .onError(error -> {
           report("failed lease " + error);
           if (error.toString().contains("lease not found")) ended.complete(null);
         }).onCompleted(() -> ended.complete(null)).build();
-    try (var keepAlive = client.getLeaseClient().keepAlive(id, observer)) {
+    try (var _ = client.getLeaseClient().keepAlive(id, observer)) {
       ended.get();
     }
   }
@@ -78,7 +78,7 @@ public class Drill {
     }).start();
   }
 
-  public static void main(String[] args) throws Exception {
+  static void main(String[] args) throws Exception {
     client = Client.builder().endpoints(Arrays.copyOfRange(args, 1, args.length)).authority("server")
         .loadBalancerPolicy(POLICY)
         .sslContext(tls -> tls.trustManager(new File("both.pem"))

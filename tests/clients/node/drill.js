@@ -3,6 +3,7 @@ const { once } = require("events");
 const { readFileSync } = require("fs");
 const { setTimeout: sleep } = require("timers/promises");
 const { Etcd3 } = require("etcd3");
+require("./server_name.js");
 
 const prefix = "/app/random/";
 const [ttl, ...hosts] = process.argv.slice(2);
@@ -16,7 +17,7 @@ const options = {
   // No circuit breaker. If its trial call meets an invalid token, the retry waits for that trial, and all calls hang for
   // ever. That happens on etcd too.
   faultHandling: { host: () => ({ execute: async (call) => call() }) },
-  grpcOptions: { "grpc.ssl_target_name_override": "server", "grpc.max_receive_message_length": -1 },
+  grpcOptions: { "grpc.max_receive_message_length": -1 },
 };
 let client = new Etcd3(options);
 const report = (...words) => console.log(words.join(" ").replaceAll("\n", " "));

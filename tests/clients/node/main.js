@@ -2,6 +2,7 @@
 const { once } = require("events");
 const { readFileSync } = require("fs");
 const { Etcd3 } = require("etcd3");
+require("./server_name.js");
 
 async function main(hosts, ...files) {
   const [rootCertificate, certChain, privateKey] = files.map((path) => readFileSync(path));
@@ -9,7 +10,6 @@ async function main(hosts, ...files) {
     hosts,
     credentials: { rootCertificate, certChain, privateKey },
     auth: { username: "alice", password: "secret" },
-    grpcOptions: { "grpc.ssl_target_name_override": "server" },
   });
   const event = once(await client.watch().key("/key").create(), "put");
   await client.lock("/lock").do(() => client.lease(3600).put("/key").value("hello").exec());

@@ -11,6 +11,9 @@ import traceback
 from collections.abc import Callable
 from typing import Any
 
+# The messages of etcd3 come from a protoc that is too old for protobuf's native code.
+os.environ["PROTOCOL_BUFFERS_PYTHON_IMPLEMENTATION"] = "python"
+
 import etcd3
 
 PREFIX = "/app/random/"

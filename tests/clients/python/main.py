@@ -1,6 +1,10 @@
 """Arguments: URL CA CERTIFICATE KEY"""
 
+import os
 import sys
+
+# The messages of etcd3 come from a protoc that is too old for protobuf's native code.
+os.environ["PROTOCOL_BUFFERS_PYTHON_IMPLEMENTATION"] = "python"
 
 import etcd3
 import grpc

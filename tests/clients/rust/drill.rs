@@ -1,5 +1,5 @@
 // etcd-client in the random drill. tests/drill/application.py describes its arguments and its output.
-// The library neither retries nor logs in again, so each error leads to a new client.
+// The library does not retry, and by default does not log in again, so each error leads to a new client.
 use etcd_client::{Certificate, Client, ConnectOptions, Identity, TlsOptions, WatchOptions};
 use std::{env::args, fs::read, time::Duration};
 use tokio::time::{sleep, timeout};
@@ -45,8 +45,7 @@ async fn watch(watched: &mut i64) -> Outcome {
         .with_prefix()
         .with_start_revision(*watched + 1);
     let mut watches = client.watch_client().max_decoding_message_size(usize::MAX);
-    let (_watcher, mut responses) =
-        timeout(TIMEOUT, watches.watch(PREFIX, Some(options))).await??;
+    let mut responses = timeout(TIMEOUT, watches.watch(PREFIX, Some(options))).await??;
     loop {
         let response = responses.message().await?.ok_or("the stream has ended")?;
         if response.canceled() {

@@ -14,7 +14,8 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         .with_tls(tls)
         .with_user("alice", "secret");
     let mut client = Client::connect([&args[1]], Some(options)).await?;
-    let (_watcher, mut events) = client.watch("/key", None).await?;
+    let mut events = client.watch("/key", None).await?;
+    events.message().await?.ok_or("the watch was not created")?;
     let lease = client.lease_grant(3600, None).await?.id();
     let leased = LockOptions::new().with_lease(lease);
     let lock = client.lock("/lock", Some(leased)).await?;
