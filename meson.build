@@ -97,7 +97,8 @@ cold_dep = declare_dependency(compile_args: optimises_less ? ['-Og', '-g0'] : un
 # For the code that runs and judges each event of a seed.
 seeds_dep = declare_dependency(compile_args: optimises_less ? ['-O1', '-g0'] : unfuzzed_args)
 script_dep = declare_dependency(include_directories: include_directories('.'))
-doctest_args = ['-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS']
+# doctest's macros use __COUNTER__, which clang calls an extension.
+doctest_args = ['-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS', cpp.get_id() == 'clang' ? '-Wno-c2y-extensions' : []]
 # With sanitizers, optimising a test takes longer than running it.
 doctest_dep = declare_dependency(compile_args: [doctest_args, part == 'checked' ? '-O0' : []],
   dependencies: [cold_dep, script_dep],

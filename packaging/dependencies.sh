@@ -12,7 +12,7 @@ hunt_packages=("${clang_packages[@]}" doctest-dev libmimalloc-dev)
 # These are optional. A test that lacks one is skipped.
 test_packages=(etcd-client libgrpc++-dev protobuf-compiler-grpc git curl strace procps openssl valgrind iproute2)
 deep_packages=("${clang_packages[@]}" clang-tidy-22 debhelper systemd jq libcurl4-openssl-dev gdb
-  chromium libnss3-tools eslint rumur python3-venv)
+  chromium libnss3-tools eslint rumur)
 
 # From PyPI, for the tests that call gRPC from Python.
 grpc_modules=(grpcio==1.86.1 protobuf==7.37.1)
