@@ -131,6 +131,17 @@ TEST_CASE("a large write whose response waits for memory holds up no other large
   CHECK(member.inbox.requests.size() == 2);
 }
 
+TEST_CASE("in a nearly full pool, a fast reader still gets writes that it acknowledges at once") {
+  const Limits limits = limits_for_memory(128 << 20);
+  MemoryBudget budget(limits);
+  Account reader(budget, 1, "");
+  reader.add(Pool::answers, budget.level(Pool::answers).size - (2 << 20));
+  CHECK(budget.write_bytes_max(1'000'000) > 2 * 65'536);
+  CHECK(budget.write_bytes_max(50'000) == light_bytes);
+  reader.add(Pool::answers, 2 << 20);
+  CHECK(budget.write_bytes_max(1'000'000) == light_bytes);
+}
+
 TEST_CASE("a connection is full if it holds more than is left, or if much waits for its link") {
   const Limits limits = limits_for_memory(1 << 30);
   MemoryBudget budget(limits);

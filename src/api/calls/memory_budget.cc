@@ -13,6 +13,9 @@ namespace {
 constexpr std::uint64_t queued_part_bytes = 64;
 /// Smaller parts count for each of their holders. Looking them up would cost more time than they cost memory.
 constexpr std::uint64_t shared_bytes_min = 128;
+/// A receiver may delay its acknowledgement until it has two full segments, and on loopback a segment has 64 KiB.
+/// Source: RFC 9293, 3.8.6.3.
+constexpr std::uint64_t promptly_acknowledged_bytes = 3 * 65'536;
 
 }  // namespace
 
@@ -68,7 +71,8 @@ std::uint64_t MemoryBudget::write_bytes_max(std::uint64_t pace_bytes) const {
   // A write copies even shared bytes. So thousands of slow readers must get small writes, and stay well below the mark.
   // A fast reader needs what it takes in a round trip, which is less than a quarter of a second.
   const PoolLevel& answers = level(Pool::answers);
-  return std::max({light_bytes, answers.window(), std::min(pace_bytes / 4, answers.portion())});
+  const std::uint64_t part = std::max(answers.portion(), std::min(answers.room() / 8, promptly_acknowledged_bytes));
+  return std::max({light_bytes, answers.window(), std::min(pace_bytes / 4, part)});
 }
 
 bool MemoryBudget::is_needed(Pool pool) const {
