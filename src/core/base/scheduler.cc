@@ -18,8 +18,10 @@ std::uint64_t Scheduler::redeem(Cursor& cursor) {
 
 std::uint64_t Scheduler::reply_bytes_max(std::uint64_t connection) const {
   if (has_credit(connection)) return grant_bytes();
-  // Each reply takes only a part of what is left, so that events still find room.
-  return std::max(small_answer_bytes, full_.contains(connection) ? 0 : std::min(level().portion(), grant_bytes()));
+  // Each reply takes only a part of what is left, so that events still find room. A full connection takes from the
+  // pool's first half, so it cannot make the pool short.
+  const std::uint64_t part = full_.contains(connection) ? level().window() : level().portion();
+  return std::max(small_answer_bytes, std::min(part, grant_bytes()));
 }
 
 bool Scheduler::has_credit_for_events(const Cursor& cursor) const {

@@ -214,6 +214,25 @@ TEST_CASE("the keys of a lease wait until the pool has room for all of them, on 
   CHECK(response->grantedttl() == 100);
 }
 
+TEST_CASE("on a full connection, small gets and events go on while the pool is less than half full") {
+  Room room(1, testing::test_config());
+  const std::uint64_t pool_bytes = room.member().replica.memory().budget(Use::answers);
+  const RequestId watcher = room.watch();
+  const std::uint64_t held_bytes = pool_bytes / 8 * 3;
+  bool is_served = true;
+  std::size_t value_bytes = 6'000;
+  room.give(MemoryCharged{Use::answers, held_bytes});
+  SUBCASE("small") {}
+  SUBCASE("large") { is_served = false, value_bytes = 200'000; }
+  SUBCASE("half full") { is_served = false, room.give(MemoryCharged{Use::answers, pool_bytes / 2}); }
+  room.give(ConnectionFull{0, true});
+  room.call(kv::Method::put, testing::put(long_key, std::string(value_bytes, 'v')), 1);
+  etcdserverpb::RangeRequest get;
+  get.set_key(long_key);
+  CHECK(room.member().has_answered(room.call(kv::Method::range, encoded(get))) == is_served);
+  CHECK(room.member().received<WatchResponse>(watcher).size() == (is_served ? 2 : 1));
+}
+
 TEST_CASE("a response demands room only once its own client has taken what it got") {
   Config config = testing::test_config();
   config.limits.range_chunk_bytes = config.limits.range_bytes_a_step = 1'000;

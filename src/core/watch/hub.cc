@@ -338,10 +338,18 @@ void Hub::send_batches(const kv::Header& header, Revision current, std::vector<R
   bundler_.clear();
 }
 
+/// Live events pass like a reply of their size if their client has taken the earlier ones, also on a full connection.
+/// Unlike a reply, they have no open call that is charged for their first bytes.
+static bool has_credit(const Scheduler& scheduler, const Cursor& cursor, std::uint64_t bytes, const Limits& limits) {
+  return scheduler.has_credit_for_events(cursor) ||
+         (cursor.undrained_bytes <= credit_step_bytes(limits) &&
+          small_answer_bytes + bytes < scheduler.reply_bytes_max(cursor.connection));
+}
+
 void Hub::send_bundle(Stream& stream, const kv::Header& header, Revision current, std::vector<Response>& out) {
   Cursor planned = stream.cursor;
   for (Watcher* watcher : stream.touched) {
-    if (stream.has_outbox || !scheduler_.has_credit_for_events(planned)) break;
+    if (stream.has_outbox || !has_credit(scheduler_, planned, batches_.totals_of(watcher->batch).bytes, limits_)) break;
     events_sent_ += batches_.events_of(watcher->batch).size();
     planned.undrained_bytes +=
         bundler_.add({watcher->id, std::exchange(watcher->batch, Batch::empty), fragment_bytes_max(*watcher, limits_)});
@@ -360,7 +368,8 @@ void Hub::send_bundle(Stream& stream, const kv::Header& header, Revision current
 
 void Hub::send_merged(Stream& stream, Watcher& watcher, const kv::Header& header, Revision current,
                       std::vector<Response>& out) {
-  if (!watchers_.is_free(stream)) return block(stream, watcher);
+  if (stream.has_outbox || !has_credit(scheduler_, stream.cursor, batches_.totals_of(watcher.batch).bytes, limits_))
+    return block(stream, watcher);
   const Revision covered = advance(watcher, current);
   send_batch(stream, watcher, header, covered, out);
 }
