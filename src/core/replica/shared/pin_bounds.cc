@@ -10,7 +10,9 @@ namespace metastore {
 
 LogLine PinBounds::Cause::line() const {
   LogLine line = limit_line(limit);
-  if (is_disk) line.fields.push_back({"cause", std::string("the disk has no room for more compacted history")});
+  const char* const cause = is_disk ? "the disk has no room for a reader's compacted history; no higher limit helps"
+                                    : "a reader has kept too much compacted history";
+  line.fields.push_back({"cause", std::string(cause)});
   return line;
 }
 
