@@ -38,8 +38,9 @@ def link_command(build: Path, target: str) -> list[str]:
 
 def link_statically(build: Path, target: str, program: Path) -> set[str]:
     """Repeats the build's own link, so a release has the same objects as a package. Returns the libraries' names."""
+    # After a static C++ library, g++ would let the linker take shared libraries again.
     words = [re.sub(r"^/.*/lib([^/]+)\.so$", r"-l\1", word) for word in link_command(build, target)
-             if not word.startswith("-Wl,-rpath")]
+             if not word.startswith(("-Wl,-rpath", "-static-libstdc++"))]
     words[words.index("-o") + 1] = str(program)
     words += output_of("pkg-config", "--static", "--libs-only-l", "libcrypto").split()
     # jemalloc has all forms of operator new in one object. The server replaces one, and the first definition counts.
