@@ -10,10 +10,12 @@ namespace {
 
 struct sigaction former_bus_action;
 
-void on_bus_error(int number, siginfo_t* info, void*) {
+void on_bus_error(int number, siginfo_t* info, void* context) {
   // Other codes mean that a process has sent the signal.
   if (sigjmp_buf* const exit = map_fault_exit; exit != nullptr && info->si_code > 0) {
     map_fault_exit = nullptr;
+    // The jump restores no mask, which saves a system call for each read.
+    ::pthread_sigmask(SIG_SETMASK, &static_cast<ucontext_t*>(context)->uc_sigmask, nullptr);
     siglongjmp(*exit, 1);
   }
   ::sigaction(number, &former_bus_action, nullptr);
@@ -27,8 +29,7 @@ void catch_map_faults() {
   std::call_once(once, [] {
     struct sigaction action{};
     action.sa_sigaction = on_bus_error;
-    // The jump restores no mask, which saves a system call for each read.
-    action.sa_flags = SA_SIGINFO | SA_NODEFER;
+    action.sa_flags = SA_SIGINFO;
     ASSERT(::sigaction(SIGBUS, &action, &former_bus_action) == 0);
   });
 }
