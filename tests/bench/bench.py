@@ -227,15 +227,17 @@ class Bench:
         """Runs load() and adds the server's CPU time to its result. Rejects a round that made other than `puts`
         puts."""
         pid = server.process.pid
-        before = cpu_seconds(pid), bytes_to_disk(pid), children_cpu_seconds(), time.monotonic()
+        written = {one.process.pid: bytes_to_disk(one.process.pid) for one in server.members}
+        before = cpu_seconds(pid), children_cpu_seconds(), time.monotonic()
         seen = load()
         seen["cpu_us"] = (cpu_seconds(pid) - before[0]) * 1e6 / seen["done"]
         if seen["revisions"] != puts:
             raise Failed(f"{puts} puts raised the revision by {seen['revisions']}")
-        if bytes_to_disk(pid) - before[1] < puts * VALUE_BYTES:
+        # Two followers can commit what their leader has not written yet.
+        if max(bytes_to_disk(one) - former for one, former in written.items()) < puts * VALUE_BYTES:
             raise Failed("fewer bytes went to the disk than were put")
         seen["rate"] = seen["done"] / seen["seconds"]
-        seen["client_busy"] = (children_cpu_seconds() - before[2]) / (time.monotonic() - before[3])
+        seen["client_busy"] = (children_cpu_seconds() - before[1]) / (time.monotonic() - before[2])
         return seen
 
     def revision_rise(self, server, load):

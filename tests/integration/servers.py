@@ -92,6 +92,7 @@ class Server:
         self.initial_cluster = f"{name}={self.peer_url}"
         self.process: Any = None
         self.checker: Checker | None = None
+        self.members = [self]  # Of its cluster.
 
     @property
     def endpoint(self):
@@ -228,6 +229,7 @@ class Cluster:
                         for i, name in enumerate(names)]
         for member in self.members:
             member.peer_scheme = peer_scheme
+            member.members = self.members
         for member in self.members:
             member.initial_cluster = ",".join(f"{one.name}={one.peer_url}" for one in self.members)
 
