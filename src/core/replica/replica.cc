@@ -315,7 +315,8 @@ void Replica::apply_committed(Instant now, Effects& effects) {
     }
     if (keeps_applied_) note_applied(entry.term, &entry);
     state_.unsaved_entries_bytes += raft::size_bytes(entry);
-    bytes_left -= std::min(bytes_left, entry.data.size() + cost.bytes());
+    // A new cluster's first entries take one step. After a part of them, the other members would seem removed.
+    if (entry.term > Term(1)) bytes_left -= std::min(bytes_left, entry.data.size() + cost.bytes());
   }
   state_.raft.on_applied(state_.applied_index, parts_.checkpoints.written(), state_.memory.share(Use::log) / 2);
 }

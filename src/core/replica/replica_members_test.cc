@@ -312,6 +312,15 @@ TEST_CASE("a membership change is refused until the member that received it has 
   CHECK(error_of(6, Method::member_remove, remove(MemberId(1))) == ErrorCode::unhealthy);
 }
 
+TEST_CASE("no turn ends with a part of a new cluster's members") {
+  Config config = test_config();
+  config.limits.apply_bytes_a_step = 1;
+  Cluster cluster(3, config);
+  cluster.at(1).turn();
+  CHECK(cluster.at(1).peers.size() == 3);
+  CHECK(cluster.at(1).replica.status().applied_index == LogIndex(3));
+}
+
 TEST_CASE("the last member is not removed") {
   Cluster cluster(1);
   cluster.begin();
