@@ -33,8 +33,8 @@ std::optional<Violation> BacklogOracle::on_turn(Instant now, LogIndex applied, L
 
 std::optional<Violation> BacklogOracle::on_proposals(Instant now, std::uint64_t pending) {
   if (pending > 0) ++counts_.proposals;
-  // The member also proposes its own name and URLs, and its space alarm.
-  if (pending <= limits_.proposals_pending_max + 2) return std::nullopt;
+  // The member also proposes its own name and URLs, its space alarm, and the comparison of its data at a start.
+  if (pending <= limits_.proposals_pending_max + 3) return std::nullopt;
   return Violation{
       Oracle::within_limits, now,
       std::to_string(pending) + " proposals wait, the limit allows " + std::to_string(limits_.proposals_pending_max)};

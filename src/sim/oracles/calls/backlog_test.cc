@@ -30,8 +30,8 @@ TEST_CASE("calls/within-limits reports too many pending proposals, and too many 
   limits.peer_bulk_bytes_max = 100;
   limits.peer_urgent_bytes_max = 10;
   BacklogOracle oracle(limits);
-  CHECK_FALSE(oracle.on_proposals(at(1), 5));
-  CHECK(oracle.on_proposals(at(1), 6)->message == "6 proposals wait, the limit allows 3");
+  CHECK_FALSE(oracle.on_proposals(at(1), 6));
+  CHECK(oracle.on_proposals(at(1), 7)->message == "7 proposals wait, the limit allows 3");
   CHECK_FALSE(oracle.on_queue(at(1), false, 2, 10));
   CHECK_FALSE(oracle.on_queue(at(1), true, 2, 100));
   CHECK_FALSE(oracle.on_queue(at(1), false, 1, 1'000));
