@@ -145,6 +145,10 @@ class SickMember(unittest.TestCase):
         def status(query):
             return HttpClient(self, self.follower.endpoint).request("GET", "/readyz" + query)[0]
 
+        # A voter counts as running once a peer reports it. The first reports of a new cluster may name none.
+        report = rf"peer {self.cluster.status(self.leader)['leader']:x} serves, .* reaches 2"
+        replay = [SIMULATOR, "replay", "--print", self.follower.data_directory]
+        wait_until(lambda: re.search(report, subprocess.run(replay, capture_output=True, text=True).stdout))
         self.follower.kill()
         self.network.cut(self.follower, self.third)
         self.follower.start()
