@@ -46,8 +46,8 @@ bool History::was(Spell spell, std::uint64_t member, Instant from, Instant to) c
 }
 
 bool History::was_learner_throughout(std::uint64_t member, Instant from, Instant to) const {
-  // The stretch must end after `to`, and begin before `from`.
-  return was(Spell::learner, member, to, from);
+  // The stretch must end after `to`, and begin before `from`. One instant can have many turns, in any order.
+  return was(Spell::learner, member, to, from - Duration::nanoseconds(1));
 }
 
 bool has_changed(const Response& response) {

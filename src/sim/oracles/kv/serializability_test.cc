@@ -189,6 +189,7 @@ TEST_CASE(
   CHECK(Story().learns(true, 2).learns(false, 4).failed(5, 6, Put{"a", "1"}, learner).check() == wrong);
   CHECK(Story().learns(false, 2).failed(3, 4, Put{"a", "1"}, learner).check() == wrong);
   CHECK(Story().learns(true, 2).put(3, 4, "a", "1", 2).check() == "a learner must refuse it");
+  CHECK(Story().learns(true, 3).put(3, 4, "a", "1", 2).check() == "");
   CHECK(Story().learns(true, 2).learns(false, 4).put(3, 5, "a", "1", 2).check() == "");
 }
 
