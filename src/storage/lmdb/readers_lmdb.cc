@@ -17,12 +17,19 @@ namespace {
 /// Copies the message if it is in the tree's own pages. Otherwise it tells `pieces` where it is.
 StorageStatus find(Rows& rows, const Environment& environment, port::RecordRead& read, PieceReader& pieces) {
   const NumberKey key(read.record.revision);
+  const std::size_t size = read.record.digest.size;
+  // The store has the outline already, and the caller checks the hash. So pieces need no search for their head.
+  if (size > mvcc::small_value_bytes_max) {
+    const StorageResult<bool> has_pieces = rows.try_copy_pieces(key.view(), {read.message, size}, pieces);
+    if (!has_pieces) return has_pieces.error();
+    read.is_found = has_pieces.value();
+    if (read.is_found) return Done{};
+  }
   const StorageResult<std::optional<HeadItem>> found = rows.head(Table::records, key.view());
   if (!found) return found.error();
   read.is_found = found.value().has_value();
   if (!read.is_found) return Done{};
   const HeadItem& head = *found.value();
-  const std::size_t size = read.record.digest.size;
   if (head.outline ? head.outline->digest.size != size : head.value_size != whole_row_size(size)) {
     return damaged(environment.path(), describe_row(Table::records, key.view()) + " has a wrong size");
   }
@@ -45,7 +52,8 @@ void read_leaves_ahead(const Environment& environment, const Transaction& transa
   for (const port::RecordRead& read : reads) {
     const std::string key(NumberKey(read.record.revision).view());
     const std::size_t count = piece_count(read.record.digest.size);
-    heads.push_back({key, key});
+    // A longer message is nearly always in pieces.
+    if (count == 1) heads.push_back({key, key});
     pieces.push_back({part_key(Table::records, key, 0), part_key(Table::records, key, count - 1)});
     items += count;
   }

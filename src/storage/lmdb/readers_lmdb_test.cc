@@ -109,6 +109,26 @@ TEST_CASE_FIXTURE(LargeRecords, "a file has format 1 until its first large value
   CHECK(fetch(*engine, 7) == "none");
 }
 
+TEST_CASE_FIXTURE(LargeRecords, "the parts of a whole row do not pass for pieces") {
+  // With this key, no outline fits a head. The last size fills as many parts as it would fill pieces.
+  const std::string key(5'000, 'k');
+  std::int64_t main = 1;
+  for (const std::size_t size : {8'151, 8'152, 8'159, 8'160, 8'161, 12'240, 1'020 * 4'080}) {
+    std::string value(size, 'v');
+    const auto encoded = [&] { return mvcc::encode({.key = key, .mod = at(main), .version = 1, .value = value}); };
+    while (encoded().size() > size) value.resize(value.size() - (encoded().size() - size));
+    const Bytes message = encoded();
+    RowWriter rows;
+    rows.put(Table::records, NumberKey(at(main)).view(), BytesView("\0", 1), message.view());
+    REQUIRE(engine->write({{}, rows.take()}));
+    std::string got(size, '\0');
+    const mvcc::Digest digest{mvcc::hash_of(message.view(), at(main), false), static_cast<std::uint32_t>(size)};
+    port::RecordRead read{{at(main++), digest}, got.data()};
+    REQUIRE(fetch_checked(*engine, {&read, 1}, Lane::light));
+    CHECK((got == message.view()));
+  }
+}
+
 /// Each read of the page at `place` then raises SIGBUS, as after an error of the disk.
 void break_mapped_page(const void* place) {
   const auto page_bytes = static_cast<std::uintptr_t>(::sysconf(_SC_PAGESIZE));

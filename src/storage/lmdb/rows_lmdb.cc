@@ -1,5 +1,6 @@
 #include "storage/lmdb/rows_lmdb.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace metastore::storage {
@@ -91,10 +92,39 @@ StorageResult<BytesView> Rows::value(Table table, BytesView key, const HeadItem&
 }
 
 StorageStatus Rows::copy_pieces(BytesView key, std::span<char> message, PieceReader& reader) {
+  if (const int code = find_pieces(key, message.size()); code != 0) return part_error(Table::records, key, code);
+  copy_found(message, reader);
+  return Done{};
+}
+
+StorageResult<bool> Rows::try_copy_pieces(BytesView key, std::span<char> message, PieceReader& reader) {
+  // Only a short last piece tells pieces from the parts of a whole row, whose last one always has another size.
+  const int code = message.size() % item_bytes_max == 0 ? MDB_NOTFOUND : find_pieces(key, message.size());
+  if (code == MDB_NOTFOUND || code == MDB_BAD_VALSIZE) return false;
+  if (code != 0) return failed("read", path_, code);
+  copy_found(message, reader);
+  return true;
+}
+
+int Rows::find_pieces(BytesView key, std::size_t message_size) {
+  found_.clear();
+  for (std::size_t at = 0; at < message_size; at += item_bytes_max) {
+    Item& piece = found_.emplace_back();
+    if (const int code = find_part(Table::records, key, found_.size() - 1, piece); code != 0) return code;
+    if (piece.bytes.mv_size != std::min(item_bytes_max, message_size - at)) return MDB_BAD_VALSIZE;
+  }
+  return 0;
+}
+
+void Rows::copy_found(std::span<char> message, PieceReader& reader) const {
   char* out = message.data();
-  return pieces(key, message.size(), [&](const MDB_val& name, const MDB_val& piece) {
-    reader.add(name, piece, std::exchange(out, out + piece.mv_size));
-  });
+  for (const Item& piece : found_) reader.add(piece.name, piece.bytes, std::exchange(out, out + piece.bytes.mv_size));
+}
+
+port::StorageError Rows::part_error(Table table, BytesView key, int code) const {
+  if (code == MDB_NOTFOUND) return damaged(path_, describe_row(table, key) + ": a part of it is missing");
+  if (code == MDB_BAD_VALSIZE) return damaged(path_, describe_row(table, key) + ": a piece has a wrong size");
+  return failed("read", path_, code);
 }
 
 StorageStatus Rows::touch(BytesView item) const {
@@ -105,25 +135,23 @@ StorageStatus Rows::touch(BytesView item) const {
   return Done{};
 }
 
-StorageStatus Rows::find_part(Table table, BytesView key, std::size_t number, MDB_val& name, MDB_val& item) {
+int Rows::find_part(Table table, BytesView key, std::size_t number, Item& part) {
   const std::string wanted = part_key(table, key, number);
-  name = to_value(wanted);
+  part.name = to_value(wanted);
   int code = handles_.parts == TableHandles::absent ? MDB_NOTFOUND : 0;
   if (code == 0 && !parts_) code = parts_.emplace().open(transaction_, handles_.parts);
-  if (code == 0) code = number == 0 ? parts_->seek(name, item) : parts_->next(name, item);
-  if (code == 0 && to_view(name) == wanted) return Done{};
-  if (code != 0 && code != MDB_NOTFOUND) return failed("read", path_, code);
-  return damaged(path_, describe_row(table, key) + ": a part of it is missing");
+  if (code == 0) code = number == 0 ? parts_->seek(part.name, part.bytes) : parts_->next(part.name, part.bytes);
+  return code == 0 && to_view(part.name) != wanted ? MDB_NOTFOUND : code;
 }
 
 StorageStatus Rows::check_pieces(BytesView key, const mvcc::Digest& digest) {
+  if (const int code = find_pieces(key, digest.size); code != 0) return part_error(Table::records, key, code);
   pieces_.clear();
-  StorageStatus status = pieces(key, digest.size, [&](const MDB_val&, const MDB_val& piece) {
-    pieces_.push_back({to_view(piece).data(), piece.mv_size});
-  });
-  for (auto piece = pieces_.begin(); status && piece != pieces_.end(); ++piece)
-    status = touch({piece->bytes, piece->size});
-  return status ? check_hash(key, digest) : status;
+  for (const Item& piece : found_) {
+    if (const StorageStatus status = touch(to_view(piece.bytes)); !status) return status;
+    pieces_.push_back({to_view(piece.bytes).data(), piece.bytes.mv_size});
+  }
+  return check_hash(key, digest);
 }
 
 StorageStatus Rows::check_hash(BytesView key, const mvcc::Digest& digest) const {
@@ -134,11 +162,10 @@ StorageStatus Rows::check_hash(BytesView key, const mvcc::Digest& digest) const 
 StorageStatus Rows::add_parts(Table table, BytesView key, const HeadItem& head, Summary& found) {
   value_ = head.first;
   for (std::size_t number = 0; number < part_count(head.value_size); ++number) {
-    MDB_val name{};
-    MDB_val item{};
-    if (const StorageStatus status = find_part(table, key, number, name, item); !status) return status;
-    if (const StorageStatus status = touch(to_view(item)); !status) return status;
-    const Result<Part, std::string_view> part = read_part(to_view(name), to_view(item));
+    Item item;
+    if (const int code = find_part(table, key, number, item); code != 0) return part_error(table, key, code);
+    if (const StorageStatus status = touch(to_view(item.bytes)); !status) return status;
+    const Result<Part, std::string_view> part = read_part(to_view(item.name), to_view(item.bytes));
     if (!part) return damaged(path_, describe_row(table, key) + ": " + std::string(part.error()));
     found.add(part.value().crc);
     value_ += part.value().bytes;

@@ -4,7 +4,6 @@
 #ifndef METASTORE_STORAGE_LMDB_ROWS_LMDB_H_
 #define METASTORE_STORAGE_LMDB_ROWS_LMDB_H_
 
-#include <algorithm>
 #include <optional>
 #include <span>
 #include <string>
@@ -43,26 +42,24 @@ class Rows {
   port::StorageResult<std::optional<HeadItem>> head(Table table, BytesView key) const;
   /// Tells `reader` where the pieces of a record's message are. It checks only their sizes.
   port::StorageStatus copy_pieces(BytesView key, std::span<char> message, PieceReader& reader);
+  /// The same without a look at the head. Returns false if the record has no such pieces.
+  port::StorageResult<bool> try_copy_pieces(BytesView key, std::span<char> message, PieceReader& reader);
 
  private:
-  /// Calls `visit(const MDB_val& name, const MDB_val& piece)` for the pieces of a record's message, in their order.
-  template <typename Visit>
-  port::StorageStatus pieces(BytesView key, std::size_t message_size, Visit&& visit) {
-    for (std::size_t number = 0; number < piece_count(message_size); ++number) {
-      MDB_val name{};
-      MDB_val item{};
-      const std::size_t size = std::min(item_bytes_max, message_size - number * item_bytes_max);
-      if (const auto status = find_part(Table::records, key, number, name, item); !status) return status;
-      if (item.mv_size != size) return damaged(path_, describe_row(Table::records, key) + ": a piece has a wrong size");
-      visit(name, item);
-    }
-    return Done{};
-  }
+  struct Item {
+    MDB_val name{};
+    MDB_val bytes{};
+  };
+
+  /// Sets `found_`. Returns LMDB's code, which is MDB_BAD_VALSIZE if a piece has a wrong size.
+  int find_pieces(BytesView key, std::size_t message_size);
+  void copy_found(std::span<char> message, PieceReader& reader) const;
+  port::StorageError part_error(Table table, BytesView key, int code) const;
   /// Fails if the item has pages of its own that cannot be read.
   port::StorageStatus touch(BytesView item) const;
   port::StorageStatus check_hash(BytesView key, const mvcc::Digest& digest) const;
   /// Requires: `number` is 0, or the last call has found the part before it.
-  port::StorageStatus find_part(Table table, BytesView key, std::size_t number, MDB_val& name, MDB_val& item);
+  int find_part(Table table, BytesView key, std::size_t number, Item& part);
   port::StorageStatus add_parts(Table table, BytesView key, const HeadItem& head, Summary& found);
 
   const std::string& path_;
@@ -70,7 +67,8 @@ class Rows {
   const TableHandles& handles_;
   PieceReader reader_;
   std::optional<TableCursor> parts_;
-  std::vector<mvcc::HashedPart> pieces_;  ///< Of the last message.
+  std::vector<Item> found_;               ///< The pieces of the last message, in the map.
+  std::vector<mvcc::HashedPart> pieces_;  ///< The same bytes, to be hashed.
   std::string value_;                     ///< The value of a row that has parts.
 };
 
