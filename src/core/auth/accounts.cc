@@ -18,13 +18,13 @@ auto* find_in(Map& map, BytesView name) {
 const User* Accounts::find_user(BytesView name) const { return find_in(users_, name); }
 const Role* Accounts::find_role(BytesView name) const { return find_in(roles_, name); }
 
-std::optional<BytesView> Accounts::reach(const User& user, BytesView key, Access access, EmptyStart rule) const {
-  for (const std::string& name : user.roles) {
-    const Role* role = find_role(name);
-    if (role == nullptr) continue;
-    if (const auto end = role->reach(key, access, rule)) return end;
+std::span<const Role* const> Accounts::roles_of(BytesView user) const {
+  if (const auto* known = find_in(roles_of_, user)) return *known;
+  std::vector<const Role*>& roles = roles_of_[std::string(user)];
+  for (const std::string& name : find_user(user)->roles) {
+    if (const Role* role = find_role(name)) roles.push_back(role);
   }
-  return std::nullopt;
+  return roles;
 }
 
 bool Accounts::has_empty_start() const {
@@ -37,6 +37,7 @@ void Accounts::on_change() {
   changes_.any = true;
   hash_.reset();
   has_empty_start_.reset();
+  roles_of_.clear();
 }
 
 void Accounts::on_loaded() {

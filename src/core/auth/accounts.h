@@ -8,8 +8,10 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/auth/caller.h"
 #include "core/auth/role.h"
@@ -37,6 +39,10 @@ struct User {
 /// Invariant: while authentication is enabled, the user root exists and has the role root.
 class Accounts {
  public:
+  Accounts() = default;
+  Accounts(const Accounts&) = delete;
+  Accounts& operator=(const Accounts&) = delete;
+
   bool is_enabled() const { return is_enabled_; }
   /// Rises with each change, except when authentication is enabled.
   std::uint64_t revision() const { return revision_; }
@@ -46,8 +52,8 @@ class Accounts {
   const std::map<std::string, Role, std::less<>>& roles() const { return roles_; }
   const User* find_user(BytesView name) const;
   const Role* find_role(BytesView name) const;
-  /// The end of an interval that contains `key` and that a role of the user permits.
-  std::optional<BytesView> reach(const User& user, BytesView key, Access access, EmptyStart rule) const;
+  /// Valid until the next change.   Requires: the user exists.
+  std::span<const Role* const> roles_of(BytesView user) const;
   /// Whether any role has such a range.
   bool has_empty_start() const;
   std::uint64_t hash() const;
@@ -114,7 +120,9 @@ class Accounts {
   std::map<std::string, std::uint64_t, std::less<>> password_revisions_;  ///< Of users. The default is the above.
   mutable std::optional<std::uint64_t> hash_;    ///< None: to be computed again since the last change.
   mutable std::optional<bool> has_empty_start_;  ///< The same.
-  // Rebuilt: grants_, has_empty_start_.
+  /// Of the users that have called since the last change. It saves a search for each role in each call.
+  mutable std::map<std::string, std::vector<const Role*>, std::less<>> roles_of_;
+  // Rebuilt: grants_, has_empty_start_, roles_of_.
   METASTORE_FIELDS(is_enabled_, revision_, users_, roles_, changes_, hash_, loaded_revision_, password_revisions_);
 };
 

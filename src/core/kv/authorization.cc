@@ -91,7 +91,7 @@ struct Demand {
 
 /// Jumps from one permitted interval to the next, so the cost does not grow with the number of keys. `lessor` may be
 /// null for a range.
-bool is_met(const Need& need, const auth::Accounts& accounts, const auth::User& user, auth::EmptyStart rule,
+bool is_met(const Need& need, std::span<const auth::Role* const> roles, auth::EmptyStart rule,
             const lease::Lessor* lessor) {
   const auto first_needed = [&](BytesView from) -> std::optional<BytesView> {
     if (const auto* lease = get_if<LeaseId>(&need.keys)) return lessor->first_key(*lease, from);
@@ -100,7 +100,8 @@ bool is_met(const Need& need, const auth::Accounts& accounts, const auth::User& 
     return range.contains(from) ? std::optional(from) : std::nullopt;
   };
   for (std::optional<BytesView> key = first_needed(""); key.has_value();) {
-    const std::optional<BytesView> end = accounts.reach(user, *key, need.access, rule);
+    std::optional<BytesView> end;
+    for (auto role = roles.begin(); role != roles.end() && !end; ++role) end = (*role)->reach(*key, need.access, rule);
     if (!end.has_value()) return false;
     if (*end == auth::no_end) break;
     key = first_needed(*end);
@@ -123,7 +124,9 @@ std::optional<ErrorCode> judge(const auth::Accounts& accounts, const auth::Calle
   if (demand.rank == Rank::user && (is_root || demand.needs.empty())) return std::nullopt;
   if (caller.proven_at < accounts.revision()) return ErrorCode::auth_old_revision;
   if (user == nullptr) return ErrorCode::permission_denied;
-  const auto meets = [&](const Need& need) { return is_met(need, accounts, *user, demand.rule, &demand.lessor); };
+  const auto meets = [&](const Need& need) {
+    return is_met(need, accounts.roles_of(caller.name.view()), demand.rule, &demand.lessor);
+  };
   if (is_root || std::ranges::all_of(demand.needs, meets)) return std::nullopt;
   return ErrorCode::permission_denied;
 }
@@ -152,8 +155,8 @@ bool may_still_read(const auth::Accounts& accounts, const auth::Caller& caller, 
   if (caller.kind != auth::Caller::Kind::user) return caller.kind == auth::Caller::Kind::member;
   const auth::User* user = accounts.find_user(caller.name.view());
   if (user == nullptr || accounts.is_outdated(caller)) return false;
-  return user->roles.contains(auth::root) ||
-         is_met({range, Access::read}, accounts, *user, auth::EmptyStart::permits_nothing, nullptr);
+  return user->roles.contains(auth::root) || is_met({range, Access::read}, accounts.roles_of(caller.name.view()),
+                                                    auth::EmptyStart::permits_nothing, nullptr);
 }
 
 }  // namespace metastore::kv
