@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/kv/selection.h"
+#include "core/mvcc/holds.h"
 #include "core/proto/field_numbers.h"
 
 namespace metastore::kv {
@@ -89,20 +89,28 @@ void Listing::select(const mvcc::Store& store, std::uint64_t& keys, std::vector<
   next_key_ = rest_key.value_or(BytesView());
 
   if (!in_key_order) {
-    const auto last = found.begin() + static_cast<std::ptrdiff_t>(limited(found.size()));
-    const auto order = [&](Record a, Record b) { return precedes(request_, a, b); };
-    // Keys are unique, so this is a total order.
-    last == found.end() ? std::sort(found.begin(), last, order)
-                        : std::partial_sort(found.begin(), last, found.end(), order);
-    found = std::vector(found.begin(), last);
-    sorted_ += found.size();
-    if (!found.empty()) runs_.push_back({std::move(found), 0});
+    if (!found.empty()) add_run(found);
   } else if (is_first && is_over) {
     // Records found in a single slice are kept, so that they need not be found again.
     is_kept_ = true;
     kept_ = std::move(found);
   }
   if (is_over) end_selection(rest_key.has_value());
+}
+
+void Listing::add_run(const std::vector<Record>& records) {
+  std::vector<SortKey> sorted;
+  sorted.reserve(records.size());
+  for (const Record record : records) sorted.emplace_back(request_, record, sorted.size());
+  const auto last = sorted.begin() + static_cast<std::ptrdiff_t>(limited(sorted.size()));
+  const auto order = [&](const SortKey& a, const SortKey& b) { return precedes(request_, a, b); };
+  // Places are unique, so this is a total order.
+  last == sorted.end() ? std::sort(sorted.begin(), last, order)
+                       : std::partial_sort(sorted.begin(), last, sorted.end(), order);
+  std::vector<Record> run(limited(sorted.size()));
+  std::transform(sorted.begin(), last, run.begin(), [](const SortKey& one) { return one.record; });
+  sorted_ += run.size();
+  runs_.push_back({std::move(run), 0, runs_.size()});
 }
 
 void Listing::end_selection(bool counts_on) {
@@ -119,18 +127,23 @@ void Listing::end_selection(bool counts_on) {
 
 void Listing::sort(std::uint64_t& keys) {
   // The heap's first element is the run with the next record.
-  const auto goes_later = [&](const Run& a, const Run& b) { return precedes(request_, b.front(), a.front()); };
+  const auto goes_later = [&](const Run& a, const Run& b) { return precedes(request_, b.front, a.front); };
+  if (!runs_.empty() && !runs_.front().front.record) {
+    for (Run& run : runs_) run.front = {request_, run.records[run.next], run.place};
+  }
   if (selected_ == 0) std::make_heap(runs_.begin(), runs_.end(), goes_later);
   while (!runs_.empty() && !has_reached_limit()) {
     if (keys == 0) return;
     keys -= std::min(keys, looks_per_sorted_key);
     std::pop_heap(runs_.begin(), runs_.end(), goes_later);
     Run& run = runs_.back();
-    add(run.front());
-    kept_.push_back(run.front());
+    add(run.front.record);
+    kept_.push_back(run.front.record);
     if (++run.next == run.records.size()) {
       runs_.pop_back();
     } else {
+      run.front = {request_, run.records[run.next], run.place};
+      if (run.next + 1 < run.records.size()) run.records[run.next + 1].prefetch();
       std::push_heap(runs_.begin(), runs_.end(), goes_later);
     }
   }
@@ -170,7 +183,10 @@ bool Listing::read(const mvcc::Store& store, std::uint64_t& keys, Slice& slice, 
   constexpr std::uint64_t reserved_records_max = 32;
   slice.records.reserve(std::min(selected_ - done, reserved_records_max));
   if (is_kept_) {
-    while (keys > 0 && done < selected_ && take(kept_[done])) --keys;
+    constexpr std::uint64_t prefetched = 8;
+    for (; keys > 0 && done < selected_ && take(kept_[done]); --keys) {
+      if (done + prefetched < selected_) kept_[done + prefetched].prefetch();
+    }
   } else if (done < selected_) {
     const std::optional<BytesView> rest_key = store.range_some(
         from(next_key), moment_, keys, [&](Record record) { return !passes(request_, record) || take(record); });

@@ -11,6 +11,7 @@
 #include "core/base/fields.h"
 #include "core/kv/request.h"
 #include "core/kv/response.h"
+#include "core/kv/selection.h"
 #include "core/mvcc/store.h"
 
 namespace metastore::kv {
@@ -62,8 +63,10 @@ class Listing {
   struct Run {
     std::vector<mvcc::Record> records;
     std::size_t next = 0;
-    mvcc::Record front() const { return records[next]; }
-    METASTORE_FIELDS(records, next);
+    std::uint64_t place = 0;  ///< Among the runs, which follow each other in the order of their keys.
+    SortKey front = {};       ///< Of the next record, while the runs are merged.
+    // Rebuilt: front.
+    METASTORE_FIELDS(records, next, place);
   };
 
   mvcc::KeyRange from(const std::string& next_key) const { return {next_key.empty() ? key_ : next_key, end_}; }
@@ -73,6 +76,8 @@ class Listing {
   void select(const mvcc::Store& store, std::uint64_t& keys, std::vector<mvcc::Record>& sorted);
   /// Adds the large records among the next `keys` keys to `sorted`. Returns how many keys they cover.
   std::uint64_t add_large(const mvcc::Store& store, std::uint64_t keys, std::vector<mvcc::Record>& sorted) const;
+  /// Makes a run of the first ones of `records`, as far as the limit lets them through.
+  void add_run(const std::vector<mvcc::Record>& records);
   void end_selection(bool counts_on);
   void sort(std::uint64_t& keys);
   void count(const mvcc::Store& store, std::uint64_t& keys);

@@ -7,12 +7,6 @@ namespace {
 
 using mvcc::Record;
 
-template <typename Property>
-bool precedes_by(SortOrder order, Record a, Record b, Property property) {
-  if (property(a) == property(b)) return a.key() < b.key();
-  return (property(a) < property(b)) == (order != SortOrder::descend);
-}
-
 template <typename Value>
 bool compares(CompareResult wanted, const Value& actual, const Value& expected) {
   switch (wanted) {
@@ -79,21 +73,24 @@ bool is_in_key_order(const RangeRequest& request) {
   return request.sort_target == SortTarget::key && request.sort_order != SortOrder::descend;
 }
 
-bool precedes(const RangeRequest& request, Record a, Record b) {
-  const SortOrder order = request.sort_order;
+SortKey::SortKey(const RangeRequest& request, Record of, std::uint64_t place_) : place(place_), record(of) {
   switch (request.sort_target) {
     case SortTarget::key:
-      return precedes_by(order, a, b, [](Record record) { return record.key(); });
+      number = static_cast<std::int64_t>(place);
+      break;
     case SortTarget::version:
-      return precedes_by(order, a, b, [](Record record) { return record.version(); });
+      number = record.version();
+      break;
     case SortTarget::create:
-      return precedes_by(order, a, b, [](Record record) { return record.create_revision(); });
+      number = record.create_revision().value();
+      break;
     case SortTarget::mod:
-      return precedes_by(order, a, b, [](Record record) { return record.mod_revision(); });
+      number = record.mod_revision().value();
+      break;
     case SortTarget::value:
-      return precedes_by(order, a, b, [](Record record) { return record.value(); });
+      text = record.value();
+      break;
   }
-  UNREACHABLE();
 }
 
 Shown shown(const RangeRequest& request) { return request.keys_only ? Shown::all_but_value : Shown::all; }

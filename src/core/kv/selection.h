@@ -22,8 +22,23 @@ std::uint64_t fetch_limit(const RangeRequest& request);
 /// Whether the answer is in key order, so that nothing must be sorted.
 bool is_in_key_order(const RangeRequest& request);
 
+/// What a record is sorted by. It is decoded once, and not for each comparison.
+struct SortKey {
+  SortKey() = default;
+  /// `place_` rises with the keys of the records that are compared.
+  /// Requires, for a sort by value: the value stays in memory as long as this is used.
+  SortKey(const RangeRequest& request, mvcc::Record of, std::uint64_t place_);
+
+  std::int64_t number = 0;
+  BytesView text;
+  std::uint64_t place = 0;
+  mvcc::Record record;
+};
 /// The order of the answer. It is total: equal records stay in the order of their keys, which are unique.
-bool precedes(const RangeRequest& request, mvcc::Record a, mvcc::Record b);
+inline bool precedes(const RangeRequest& request, const SortKey& a, const SortKey& b) {
+  const auto order = a.number != b.number ? a.number <=> b.number : a.text <=> b.text;
+  return order == 0 ? a.place < b.place : (order < 0) == (request.sort_order != SortOrder::descend);
+}
 
 Shown shown(const RangeRequest& request);
 

@@ -93,13 +93,18 @@ char* write_message(char* out, const RecordFields& fields) {
   return write_field(out, lease_tag, fields.lease.value());
 }
 
-/// Fields are in the order of their numbers, and so of their tags. If the field is found, `in` points behind its tag.
-[[gnu::always_inline]] inline bool find_field(const char*& in, const char* end, Tag wanted) {
-  while (in != end && *in < wanted) {
+/// Fields are in the order of their numbers, and so of their tags.
+[[gnu::always_inline]] inline void skip_fields(const char*& in, const char* end, Tag until) {
+  while (in != end && *in < until) {
     const bool has_length = (*in++ & 7) == 2;
     const std::uint64_t value = read_varint(in);
     if (has_length) in += value;
   }
+}
+
+/// If the field is found, `in` points behind its tag.
+[[gnu::always_inline]] inline bool find_field(const char*& in, const char* end, Tag wanted) {
+  skip_fields(in, end, wanted);
   return in != end && *in++ == wanted;
 }
 
@@ -213,11 +218,12 @@ BytesView Record::encoded() const {
 
 std::pair<BytesView, BytesView> Record::around_value() const {
   const Header header(data_);
-  const BytesView message(header.message, header.size);
-  // Fields are in the order of their numbers: the value is 5, and the lease is 6 and last.
-  const std::size_t tail = field_size(lease().value());
-  const std::size_t value_bytes = is_large() ? 0 : field_size(value());
-  return {message.substr(0, message.size() - tail - value_bytes), message.substr(message.size() - tail)};
+  const char* in = header.message;
+  const char* const end = in + header.size;
+  skip_fields(in, end, value_tag);
+  const BytesView before(header.message, in);
+  skip_fields(in, end, lease_tag);
+  return {before, BytesView(in, end)};
 }
 
 std::size_t Record::size() const {

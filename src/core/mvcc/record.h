@@ -89,6 +89,13 @@ class Record {
   std::uint64_t counted_bytes() const { return place_bytes + size(); }
   static std::uint64_t counted_bytes(const RecordFields& fields);
 
+  /// Asks the processor to load its beginning, which usually has all fields before the value.
+  /// g++ would drop the call of a function that only prefetches.
+  [[gnu::always_inline]] void prefetch() const {
+    __builtin_prefetch(data_);
+    __builtin_prefetch(data_ + 63);
+  }
+
   /// Whether its value can leave memory.
   bool is_large() const;
   /// Whether its value is only on disk.
