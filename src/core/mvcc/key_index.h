@@ -67,8 +67,7 @@ class KeyIndex {
         : newest(record), change(record.mod_revision().value() * 2 + (record.tombstone() ? 1 : 0)) {}
     bool is_tombstone() const { return change % 2 != 0; }
     BytesView key() const { return newest.key(); }
-    /// Asks the processor to load the record's beginning.
-    void fetch() const { __builtin_prefetch(newest.data()); }
+    void fetch() const { newest.prefetch(); }
 
     Record newest;
     std::int64_t change = 0;  ///< Twice the mod_revision, plus one for a tombstone.
@@ -248,9 +247,13 @@ class KeyIndex {
   static bool count_below(const Node& node, std::size_t level, const Position* from, const Position* to,
                           Revision revision, Count& counted, const CountEntry& count_entry) {
     if (level == 0) {
-      const Entry* const entries = static_cast<const Leaf&>(node).items.data();
-      return std::all_of(entries + (from != nullptr ? from->slot : 0), entries + (to != nullptr ? to->slot : node.size),
-                         count_entry);
+      const Entry* const all = static_cast<const Leaf&>(node).items.data();
+      const std::span entries(all + (from != nullptr ? from->slot : 0), all + (to != nullptr ? to->slot : node.size));
+      // The records are loaded side by side.
+      for (const Entry& entry : entries) {
+        if (is_after(entry.change, revision)) entry.fetch();
+      }
+      return std::ranges::all_of(entries, count_entry);
     }
     const std::size_t first = from != nullptr ? from->steps[level - 1].place : 0;
     const std::size_t last = to != nullptr ? to->steps[level - 1].place : node.size - 1;

@@ -56,8 +56,10 @@ std::uint64_t Store::count(const KeyRange& range, Moment moment) const {
 
 KeyIndex::Count Store::count_some(const KeyRange& range, Moment moment, std::uint64_t& budget) const {
   if (range.is_single()) return {.keys = get(range.key, moment) ? 1u : 0u, .rest = {}};
-  return index_.count(range, moment.revision(), budget,
-                      [&](Record newest) { return static_cast<bool>(at(newest, moment)); });
+  return index_.count(range, moment.revision(), budget, [&](Record newest) {
+    // A key that is older than the moment, and still exists, needs no look at its earlier records.
+    return (!newest.tombstone() && newest.create_revision() <= moment.revision()) || at(newest, moment);
+  });
 }
 
 std::size_t Store::first_event(RevisionPair from) const {
