@@ -424,10 +424,12 @@ TEST_CASE("a JSON stream without an object is reset when its memory is needed") 
   member.exchange(member.connect(), "POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 100000\r\n\r\n");
   const std::uint64_t held = member.held(Pool::requests);
   member.add_large_writers(1);
+  std::string received;
   for (int i = 0; i < 5; ++i) {
     member.loop.advance(Duration::seconds(1));
-    member.exchange(socket, "");
+    received += member.exchange(socket, "");
   }
+  CHECK(received.contains("the request arrives too slowly"));
   CHECK(member.held(Pool::requests) < held);
   CHECK(!socket.destroyed);
 }
