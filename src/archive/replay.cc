@@ -121,7 +121,7 @@ StorageStatus Replay::shed() {
     const mvcc::Record record = values.find(cached_.front());
     if (!record) continue;
     if (const StorageStatus status = scratch_->append(record.revision(), record.encoded()); !status) return status;
-    values.drop_oldest(mvcc::Holds());
+    values.drop_oldest();
   }
   return Done{};
 }

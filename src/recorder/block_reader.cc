@@ -32,9 +32,9 @@ struct RetiredOutvoteCheck {
 };
 
 constexpr std::string_view retired_numbers[] = {
-    "txn_keys_read_",   "keeps_erases_", "credit",        "is_paused_",         "is_ready",   "undrained_bytes",
-    "undrained_bytes_", "keys_left_",    "bytes_left_",   "watches_have_more_", "recovered_", "is_expelled_",
-    "has_store_",       "is_confirmed_", "is_before_0_6", "is_before_0_8"};
+    "txn_keys_read_",   "keeps_erases_", "credit",        "is_paused_",         "is_ready",         "undrained_bytes",
+    "undrained_bytes_", "keys_left_",    "bytes_left_",   "watches_have_more_", "recovered_",       "is_expelled_",
+    "has_store_",       "is_confirmed_", "is_before_0_6", "is_before_0_8",      "reads_are_behind_"};
 
 /// An input for read_value().
 class BlockReader : public Decoder {
@@ -129,10 +129,9 @@ class BlockReader : public Decoder {
     if constexpr (requires { redaction_->apply(value); }) {
       if (redaction_ != nullptr) redaction_->apply(value);
     }
-    if constexpr (std::is_same_v<T, mvcc::Values>) {
-      if (value.residence().has_disk) return fill_cache(value);
-    }
     Fields::complete(value);
+    if constexpr (std::is_same_v<T, mvcc::Values>) fill((values_ = &value)->unread());
+    if constexpr (std::is_same_v<T, mvcc::Holds>) fill(value.recount(*values_));
   }
 
  private:
@@ -145,34 +144,19 @@ class BlockReader : public Decoder {
     read_value(reader, *static_cast<T*>(field));
   }
 
-  /// All large values are missing at first. This fetches those that the member had in memory.
-  void fill_cache(mvcc::Values& values) {
-    Fields::visit(values, [&](std::string_view, mvcc::RevisionPair& watermark, auto& lent_field) {
-      const mvcc::RevisionPair saved = std::exchange(watermark, {mvcc::unpinned});
-      const auto lent = std::exchange(lent_field, {});
-      std::vector<mvcc::Record> records = values.below_watermark(UINT64_MAX, UINT64_MAX);
-      std::erase_if(records,
-                    [&](mvcc::Record one) { return one.revision() < saved && !lent.contains(one.revision()); });
-      const auto messages = recall_messages(values, records, disk_);
-      if (!messages) return fail_with(messages.error().message());
-      if (!messages.value()) return fail_with("its values were erased");
-      const auto lend = [&](bool is_cached) {
-        for (std::size_t i = 0; i < records.size(); ++i) {
-          if ((records[i].revision() >= saved) == is_cached) values.lend(records[i], (*messages.value())[i]);
-        }
-      };
-      lend(true);
-      values.cache_lent();
-      watermark = saved;
-      lend(false);
-    });
+  /// Fetches values that the member had in memory.
+  void fill(std::span<const mvcc::Record> records) {
+    const auto messages = recall_messages(*values_, records, disk_);
+    if (!messages) return fail_with(messages.error().message());
+    if (!messages.value()) return fail_with("its values were erased");
+    for (std::size_t i = 0; i < records.size(); ++i) values_->lend(records[i], (*messages.value())[i]);
   }
 
   /// A stored anchor may have the fields of these classes in the hub or the replica itself.
   template <typename T>
   void note_moved(T& part) {
     if constexpr (std::is_same_v<T, watch::Watchers> || std::is_same_v<T, watch::Surveys> ||
-                  std::is_same_v<T, Router> || std::is_same_v<T, ReadServer>) {
+                  std::is_same_v<T, Router>) {
       Fields::visit(part, [this](std::string_view names, auto&... fields) {
         (moved_.emplace(take_field_name(names), Target{&fields, &read_into<std::remove_reference_t<decltype(fields)>>}),
          ...);
@@ -199,17 +183,26 @@ class BlockReader : public Decoder {
       } else if (are_numbers || std::ranges::count(retired_numbers, name) > 0) {
         u64();
       } else if (name == "outvote_") {
-        RetiredOutvoteCheck unused;
-        read_value(*this, unused);
+        skip<RetiredOutvoteCheck>();
+      } else if (name == "lent_") {
+        skip<std::vector<mvcc::RevisionPair>>();
+      } else if (name == "counts_") {
+        skip<std::map<mvcc::RevisionPair, std::uint64_t>>();
+      } else if (name == "read_server_") {
+        read_fields({}, {}, {}, true);
       } else if (name == "ready_") {
-        for (std::uint64_t count = u64(); count > 0 && ok(); --count) u64();
+        skip<std::vector<std::uint64_t>>();
       } else if (name == "held_back_until_" || name == "deadline" || name == "rests_until_") {
-        Instant unused;
-        get(&unused);
+        skip<Instant>();
       } else {
         fail_with("this build has no field " + std::string(name));
       }
     }
+  }
+  template <typename T>
+  void skip() {
+    T unused{};
+    read_value(*this, unused);
   }
   std::string_view saved_names() {
     const std::uint64_t number = u64();
@@ -252,6 +245,7 @@ class BlockReader : public Decoder {
   Redaction* const redaction_;
   const mvcc::Store* const store_;  ///< Has the records of an anchor.
   port::RecordSource* const disk_;
+  mvcc::Values* values_ = nullptr;  ///< Of that store, which an anchor has before the holds.
   Instant now_;
   LogIndex index_;
   Bytes address_;

@@ -43,6 +43,17 @@ class Values(unittest.TestCase):
         self.assertTrue([value_of(key, version) for key in KEYS] ==
                         [base64.b64decode(one["value"]).decode() for one in found])
 
+    def test_an_old_value_that_is_read_again_stays_in_memory_beside_lists(self):
+        member = self.enterContext(Server(METASTORE, [TIGHT]))
+        self.fill(member)
+        for _ in range(2):
+            self.control(member, "get", KEYS[0])
+        for _ in range(2):
+            self.holds(member, 2)
+        fetched = self.metric(member, "values_fetched_bytes_total")
+        self.assertIn(value_of(KEYS[0], 2), self.control(member, "get", KEYS[0]))
+        self.assertEqual(fetched, self.metric(member, "values_fetched_bytes_total"))
+
     def test_history_survives_a_kill_a_defragmentation_and_a_restore(self):
         member = self.enterContext(Server(METASTORE, [TIGHT]))
         self.fill(member)

@@ -36,6 +36,22 @@ Bytes Bytes::copy_of(BytesView view) {
   return build(view.size(), [view](char* out) { copy_bytes(out, view); });
 }
 
+const char* Bytes::detach() && {
+  ASSERT(block_ == nullptr || data_ == reinterpret_cast<const char*>(block_ + 1));
+  block_ = nullptr;
+  size_ = 0;
+  return std::exchange(data_, nullptr);
+}
+
+Bytes Bytes::attach(const char* data, std::size_t size) {
+  Bytes bytes;
+  if (data == nullptr) return bytes;
+  bytes.block_ = reinterpret_cast<Block*>(const_cast<char*>(data)) - 1;
+  bytes.data_ = data;
+  bytes.size_ = size;
+  return bytes;
+}
+
 Bytes Bytes::slice(std::size_t offset, std::size_t size) const {
   ASSERT(offset <= size_);
   ASSERT(size <= size_ - offset);

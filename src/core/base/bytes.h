@@ -58,6 +58,11 @@ class Bytes {
   /// The bytes [offset, offset + size), sharing this block. Requires: the range lies within this one.
   Bytes slice(std::size_t offset, std::size_t size) const;
 
+  /// These two let packed memory own a reference. The address of the data stands for it, or null for no bytes.
+  /// Requires: it is no slice.
+  const char* detach() &&;
+  static Bytes attach(const char* data, std::size_t size);
+
   bool operator==(const Bytes& other) const { return view() == other.view(); }
 
  private:

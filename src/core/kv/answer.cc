@@ -50,6 +50,10 @@ Answer::Answer(const Header& header, std::vector<AnswerItem> items, bool is_stre
   }
 }
 
+bool Answer::is_by_key() const {
+  return std::ranges::all_of(items_, [](const AnswerItem& item) { return !item.listing || item.listing->is_by_key(); });
+}
+
 /// The fields before the records.
 template <typename Out>
 void Answer::write_start(Out& out, const AnswerItem& item) const {
@@ -87,7 +91,8 @@ void Answer::add_up_sizes() {
   }
 }
 
-Answer::Part Answer::read(const mvcc::Store& store, std::uint64_t& keys, std::uint64_t bytes_max) {
+Answer::Part Answer::read(const mvcc::Store& store, std::uint64_t& keys, std::uint64_t bytes_max,
+                          std::uint64_t copied_bytes_max) {
   ASSERT(measured_ == items_.size());
   const bool is_first = read_ == 0 && !is_within_;
   Listing::Slice slice{bytes_max};
@@ -126,9 +131,9 @@ Answer::Part Answer::read(const mvcc::Store& store, std::uint64_t& keys, std::ui
     };
     is_stream_ ? out.message(proto::RangeStreamResponse::range_response, write_portions) : write_portions();
   };
-  const bool is_whole = is_first && is_finished() && !is_stream_;
+  const bool is_copied = is_first && is_finished() && !is_stream_ && message_bytes() <= copied_bytes_max;
   const auto is_shared = [&](mvcc::Record record, Shown shown) {
-    return !is_whole && shown == Shown::all && store.values().is_worth_sharing(record);
+    return !is_copied && shown == Shown::all && store.values().is_worth_sharing(record);
   };
   Part part;
   std::uint64_t shared_bytes = 0;
@@ -144,7 +149,7 @@ Answer::Part Answer::read(const mvcc::Store& store, std::uint64_t& keys, std::ui
     describe(out, [&](std::uint32_t field, mvcc::Record record, Shown shown) {
       if (!is_shared(record, shown)) return write_record(out, field, record, shown);
       out.open(field, record.size());
-      part.share(static_cast<std::size_t>(out.end() - begin), store.values(), record);
+      part.share(static_cast<std::size_t>(out.end() - begin), record);
     });
     ASSERT(out.end() == begin + copied_bytes);
   });

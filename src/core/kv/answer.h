@@ -45,6 +45,9 @@ class Answer {
   bool is_stream() const { return is_stream_; }
   bool is_of_one_current_key() const { return is_of_range() && items_.front().listing->is_of_one_current_key(); }
 
+  /// Whether it names each of its keys, and has no range of them.
+  bool is_by_key() const;
+
   /// Continues the first pass and subtracts the keys that it looks at from `keys`. Returns true once the pass is over.
   bool measure(const mvcc::Store& store, std::uint64_t& keys);
   bool is_measured() const { return measured_ == items_.size(); }
@@ -54,14 +57,16 @@ class Answer {
   /// The size of the whole response, if it is one message.   Requires: measured.
   std::uint64_t message_bytes() const { return items_.front().size_bytes; }
 
-  /// It is empty if `keys` was used up before the next record. A unary answer of one part shares nothing.
+  /// It is empty if `keys` was used up before the next record.
   struct Part : Spliced {
     /// The size of the message that begins here; 0 if this part continues the last one.
     std::uint64_t message_bytes = 0;
   };
-  /// The next part, with at most `bytes_max` bytes of records; a larger record is a part of its own.
+  /// The next part, with at most `bytes_max` bytes of records; a larger record is a part of its own. A unary answer
+  /// of one part shares nothing, if it has at most `copied_bytes_max`.
   /// Requires: measured, and not finished. None of ahead() is missing.
-  Part read(const mvcc::Store& store, std::uint64_t& keys, std::uint64_t bytes_max);
+  Part read(const mvcc::Store& store, std::uint64_t& keys, std::uint64_t bytes_max,
+            std::uint64_t copied_bytes_max = UINT64_MAX);
   /// The records whose values that part would have.   Requires: measured.
   std::vector<mvcc::Record> ahead(const mvcc::Store& store, std::uint64_t keys = any_keys,
                                   std::uint64_t bytes_max = UINT64_MAX) const;

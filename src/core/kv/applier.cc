@@ -28,14 +28,15 @@ Result<Revision> revision_to_read(const mvcc::Store& store, const RangeRequest& 
 Applier::Applier(const mvcc::Residence& residence) : store_(residence) {}
 Applier::~Applier() = default;
 
-Result<Bytes> Applier::read(const Request& request, const Header& header, Instant now) {
+Result<Bytes> Applier::read(const Request& request, const Header& header, Instant now, std::uint64_t record_bytes_max) {
   if (const auto* asked = get_if<RangeRequest>(&request.body())) {
     ASSERT(asked->range.is_single());
     const Result<Revision> revision = revision_to_read(store_, *asked);
     if (!revision) return revision.error();
-    counts_.add(*asked);
     const mvcc::Record record = store_.get(asked->range.key, revision.value());
     const bool is_shown = record && !asked->count_only && passes(*asked, record);
+    if (is_shown && record.size() > record_bytes_max) return ErrorCode::reply_too_large;
+    counts_.add(*asked);
     return encode(header, GetResponse{store_.current_revision(), is_shown ? record : mvcc::Record(), shown(*asked),
                                       static_cast<bool>(record)});
   }

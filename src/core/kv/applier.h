@@ -70,7 +70,9 @@ class Applier {
   /// Answers from the current state. request.consistency() has decided whether that state may be stale.
   /// Requires: the request is a range of one key, or a read of leases, users or roles. It is authorized.
   /// Errors: future_revision, compacted; leader_changed for a time to live if this member is not the leader.
-  Result<Bytes> read(const Request& request, const Header& header, Instant now);
+  /// reply_too_large if the key's record takes more than `record_bytes_max`. Its value may then be missing.
+  Result<Bytes> read(const Request& request, const Header& header, Instant now,
+                     std::uint64_t record_bytes_max = UINT64_MAX);
   /// At most the size of the list in that response: of leases, a lease's keys, users, roles or permissions.
   std::uint64_t listed_bytes(const Request& request) const;
   /// As read(), for any range and for a read-only txn.   Errors: future_revision, compacted.

@@ -27,7 +27,8 @@ class Listing {
 
   Revision pinned() const { return moment_.revision(); }
   Shown shown() const { return shown_; }
-  bool is_of_one_current_key() const { return end_.empty() && request_.revision <= 0; }
+  bool is_by_key() const { return end_.empty(); }
+  bool is_of_one_current_key() const { return is_by_key() && request_.revision <= 0; }
 
   /// Continues the first pass and subtracts the keys that it looks at from `keys`. Returns true once the pass is over.
   /// A sort by value adds the large records that it takes to `sorted`, and stops if one is missing. They must stay in

@@ -6,9 +6,9 @@
 
 namespace metastore::kv {
 
-void Spliced::share(std::size_t offset, const mvcc::Values& values, mvcc::Record record) {
+void Spliced::share(std::size_t offset, mvcc::Record record) {
   const mvcc::Digest digest = record.digest();
-  shared.emplace_back(offset, values.share(record));
+  shared.emplace_back(offset, record.share());
   shared_bytes += digest.size;
   shared_hash = std::rotl(shared_hash, 1) + digest.hash;
 }

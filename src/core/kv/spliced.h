@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
-#include "core/mvcc/values.h"
+#include "core/mvcc/record.h"
 
 namespace metastore::kv {
 
@@ -22,7 +22,7 @@ struct Spliced {
 
   std::uint64_t size() const { return bytes.size() + shared_bytes; }
   /// Inserts the record's message at `offset` of `bytes`.   Requires, here and below: offsets rise.
-  void share(std::size_t offset, const mvcc::Values& values, mvcc::Record record);
+  void share(std::size_t offset, mvcc::Record record);
   /// Inserts the shared messages of `other`, whose `bytes` lie at `offset`.
   void share(std::size_t offset, const Spliced& other);
   /// Slices of `bytes` and shared messages in turn.

@@ -7,6 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "core/mvcc/etcd_key.h"
+#include "core/mvcc/holds.h"
 #include "core/mvcc/key_range.h"
 
 namespace metastore::mvcc {

@@ -18,41 +18,42 @@ Holds::Room Holds::room_of(Holder holder) {
   return holder.kind < Holder::Kind::read ? own_room : holder.kind < Holder::Kind::answer ? light_room : bulk_room;
 }
 
-void Holds::hold(Holder holder, std::span<const Record> records, Revision since) {
+void Holds::hold(Holder holder, const Values& values, std::span<const Record> records, Revision since) {
   if (records.empty()) return;
   Hold& hold = holds_[holder];
   ASSERT(hold.fetch == 0);
   if (since != unpinned && hold.since == unpinned) floors_.emplace(hold.since = since, holder);
-  std::vector<Wanted> wanted;
-  for (const Record record : records) {
+  std::vector<Bookmark> missing;
+  for (Record record : records) {
     if (!record.is_large()) continue;
-    const RevisionPair revision = hold.revisions.emplace_back(record.revision());
-    ++counts_[revision];
-    if (record.is_missing()) wanted.push_back({revision, record.digest()});
+    if (record.is_missing()) {
+      missing.push_back(values.bookmark(record));
+    } else {
+      hold.revisions.push_back(values.bookmark(record));
+      record.add_holders(1);
+    }
   }
-  if (wanted.empty()) return;
+  if (missing.empty()) return;
   // Equal revisions are equal records, so this is a total order.
-  std::ranges::sort(wanted, {}, &Wanted::revision);
-  wanted.erase(std::unique(wanted.begin(), wanted.end()), wanted.end());
+  std::ranges::sort(missing, std::less<RevisionPair>());
+  missing.erase(std::ranges::unique(missing, std::equal_to<RevisionPair>()).begin(), missing.end());
+  std::vector<Wanted> wanted;
+  wanted.reserve(missing.size());
+  for (const Bookmark& bookmark : missing) wanted.push_back({bookmark, bookmark.record.digest()});
 
   // A holder that waits for room takes none. Otherwise holders could wait for each other.
   const Room room = room_of(holder);
   taken_bytes_[room] -= std::exchange(hold.fetched_bytes, 0);
   hold.fetch = ++last_fetch_;
   const bool is_bulk = room == bulk_room || (room == own_room && holder.kind > Holder::Kind::live_watchers);
-  queued_[room].emplace(hold.fetch, Order{holder, {hold.fetch, is_bulk, std::move(wanted)}});
+  queued_[room].emplace(hold.fetch, Order{holder, {hold.fetch, is_bulk, std::move(wanted)}, std::move(missing)});
 }
 
 void Holds::erase(Holder holder) {
   const auto found = holds_.find(holder);
   if (found == holds_.end()) return;
   const Hold& hold = found->second;
-  for (const RevisionPair revision : hold.revisions) {
-    const auto count = counts_.find(revision);
-    if (--count->second > 0) continue;
-    counts_.erase(count);
-    released_.push_back(revision);
-  }
+  released_.insert(released_.end(), hold.revisions.begin(), hold.revisions.end());
   floors_.erase({hold.since, holder});
   taken_bytes_[room_of(holder)] -= hold.fetched_bytes;
   queued_[room_of(holder)].erase(hold.fetch);
@@ -64,8 +65,9 @@ void Holds::leave_room(Holder holder) {
     taken_bytes_[room_of(holder)] -= std::exchange(found->second.fetched_bytes, 0);
 }
 
-void Holds::release_all() {
+void Holds::release_all(Values& values) {
   while (!holds_.empty()) erase(holds_.begin()->first);
+  give_back(values);
 }
 
 bool Holds::is_waiting(Holder holder) const {
@@ -73,9 +75,26 @@ bool Holds::is_waiting(Holder holder) const {
   return found != holds_.end() && found->second.fetch != 0;
 }
 
-std::vector<RevisionPair> Holds::take_released() {
-  std::erase_if(released_, [this](RevisionPair revision) { return contains(revision); });
-  return std::exchange(released_, {});
+std::span<const Bookmark> Holds::held_by(Holder holder) const {
+  const auto found = holds_.find(holder);
+  return found == holds_.end() ? std::span<const Bookmark>() : found->second.revisions;
+}
+
+void Holds::give_back(Values& values) {
+  for (const Bookmark& bookmark : std::exchange(released_, {})) values.release(bookmark);
+}
+
+std::vector<Record> Holds::recount(const Values& values) const {
+  std::vector<Record> unread;
+  const auto count = [&](const Bookmark& bookmark) {
+    Record record = values.follow(bookmark);
+    if (!record) return;
+    if (record.is_missing() && !record.is_held()) unread.push_back(record);
+    record.add_holders(1);
+  };
+  for (const auto& [holder, hold] : holds_) std::ranges::for_each(hold.revisions, count);
+  std::ranges::for_each(released_, count);
+  return unread;
 }
 
 void Holds::begin_fetches(std::vector<Fetch>& out) {
@@ -96,6 +115,14 @@ const Fetch* Holds::find(std::uint64_t fetch) const {
 bool Holds::is_awaited(std::uint64_t fetch) const {
   const auto found = holds_.find(under_way_.find(fetch)->second.holder);
   return found != holds_.end() && found->second.fetch == fetch;
+}
+
+std::vector<Record> Holds::records_of(std::uint64_t fetch, const Values& values) const {
+  const std::vector<Bookmark>& bookmarks = under_way_.find(fetch)->second.bookmarks;
+  std::vector<Record> records;
+  records.reserve(bookmarks.size());
+  for (const Bookmark& bookmark : bookmarks) records.push_back(values.follow(bookmark));
+  return records;
 }
 
 std::optional<Holder> Holds::end_fetch(std::uint64_t fetch, bool has_succeeded) {

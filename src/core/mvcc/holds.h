@@ -1,6 +1,6 @@
 // Which reader needs which large values. A reader that meets a missing value holds all that it needs next, and waits.
-// The missing ones are fetched, and none is dropped before the reader releases them. This class only keeps the lists:
-// it neither changes the store nor wakes a reader.
+// The missing ones are fetched, and none is dropped before the reader releases them. This class keeps the lists, and
+// counts each hold in its record. It neither moves a value nor wakes a reader.
 #ifndef METASTORE_CORE_MVCC_HOLDS_H_
 #define METASTORE_CORE_MVCC_HOLDS_H_
 
@@ -17,6 +17,7 @@
 #include "core/base/fields.h"
 #include "core/mvcc/record.h"
 #include "core/mvcc/revision.h"
+#include "core/mvcc/values.h"
 
 namespace metastore::mvcc {
 
@@ -73,24 +74,28 @@ class Holds {
   /// has `room_bytes` or more.
   explicit Holds(std::uint64_t room_bytes = UINT64_MAX) : room_bytes_(room_bytes) {}
 
-  /// Adds the large ones of `records` to what the holder holds. Values that are written after `since` stay in memory
-  /// too.   Requires: !is_waiting(holder).
-  void hold(Holder holder, std::span<const Record> records, Revision since = unpinned);
-  /// Does nothing for an unknown holder. The values stay in memory until take_released().
+  /// Adds the large ones of `records` to what the holder holds, and orders the missing ones. Values that are written
+  /// after `since` stay in memory too.   Requires: !is_waiting(holder).
+  void hold(Holder holder, const Values& values, std::span<const Record> records, Revision since = unpinned);
+  /// Does nothing for an unknown holder. The values stay in memory until give_back().
   void release(Holder holder) {
     if (!holds_.empty()) erase(holder);
   }
   /// The holder keeps its values, but they take no room of other fetches any more.
   void leave_room(Holder holder);
-  /// Another store has replaced the one whose values were held.
-  void release_all();
+  /// Another store is about to replace this one.
+  void release_all(Values& values);
   bool is_waiting(Holder holder) const;
 
-  bool contains(RevisionPair revision) const { return counts_.contains(revision); }
+  /// The values in memory that it holds.
+  std::span<const Bookmark> held_by(Holder holder) const;
   /// No value after this revision may be dropped.
   Revision floor() const { return floors_.empty() ? unpinned : floors_.begin()->first; }
-  /// The records that were held since the last call, and no longer are.
-  std::vector<RevisionPair> take_released();
+  /// Returns what was released since the last call to the store.
+  void give_back(Values& values);
+  /// After an anchor was loaded, it counts its holds in the records again. Returns those whose values must still be
+  /// read, and given to Values::lend().
+  std::vector<Record> recount(const Values& values) const;
 
   /// Begins the fetches that have room.
   void begin_fetches(std::vector<Fetch>& out);
@@ -98,7 +103,10 @@ class Holds {
   const Fetch* find(std::uint64_t fetch) const;
   /// Whether its holder still waits for it.   Requires, here and below: it is under way.
   bool is_awaited(std::uint64_t fetch) const;
-  /// Returns the holder that can go on now. The holder of a failed fetch keeps waiting until release().
+  /// Its records, in their order. One that a compaction has freed is none.   Requires: it is awaited.
+  std::vector<Record> records_of(std::uint64_t fetch, const Values& values) const;
+  /// Returns the holder that can go on now, which must still hold() what has come. The holder of a failed fetch keeps
+  /// waiting until release().
   std::optional<Holder> end_fetch(std::uint64_t fetch, bool has_succeeded);
   /// The fetches under way will never end. They begin again.
   void repeat_fetches();
@@ -109,7 +117,7 @@ class Holds {
   enum Room : std::uint8_t { own_room, light_room, bulk_room, rooms };
 
   struct Hold {
-    std::vector<RevisionPair> revisions;
+    std::vector<Bookmark> revisions;  ///< Those that are in memory.
     Revision since = unpinned;
     std::uint64_t fetch = 0;          ///< The one that it waits for. 0: none.
     std::uint64_t fetched_bytes = 0;  ///< By its last fetch. They take room.
@@ -119,7 +127,12 @@ class Holds {
   struct Order {
     Holder holder;
     Fetch fetch;
+    std::vector<Bookmark> bookmarks;  ///< Of the fetch's records.
 
+    void on_loaded() {
+      for (const Wanted& record : fetch.records) bookmarks.push_back({record.revision});
+    }
+    // Rebuilt: bookmarks.
     METASTORE_FIELDS(holder, fetch);
   };
   using Orders = absl::btree_map<std::uint64_t, Order>;
@@ -129,16 +142,15 @@ class Holds {
 
   const std::uint64_t room_bytes_;
   absl::btree_map<Holder, Hold> holds_;
-  absl::btree_map<RevisionPair, std::uint64_t> counts_;
   absl::btree_set<std::pair<Revision, Holder>> floors_;
-  std::vector<RevisionPair> released_;
+  std::vector<Bookmark> released_;
   std::array<Orders, rooms> queued_;
   std::array<std::uint64_t, rooms> taken_bytes_{};
   Orders under_way_;
   std::uint64_t last_fetch_ = 0;
   std::uint64_t fetched_bytes_ = 0;
 
-  METASTORE_FIELDS(holds_, counts_, floors_, released_, queued_, taken_bytes_, under_way_, last_fetch_, fetched_bytes_);
+  METASTORE_FIELDS(holds_, floors_, released_, queued_, taken_bytes_, under_way_, last_fetch_, fetched_bytes_);
 };
 
 }  // namespace metastore::mvcc

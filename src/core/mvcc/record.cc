@@ -136,12 +136,17 @@ struct [[gnu::packed]] Whole {
   const char* message = nullptr;
   std::uint64_t hash = 0;
   std::uint32_t size = 0;
+  std::int32_t holders = 0;
 };
 
 Whole whole_of(const Header& header) {
   Whole whole;
   std::memcpy(&whole, header.message + header.size, sizeof whole);
   return whole;
+}
+
+void store(const Whole& whole, const Header& header) {
+  std::memcpy(const_cast<char*>(header.message) + header.size, &whole, sizeof whole);
 }
 
 /// The record `far_distance` before the one that will follow `previous`, or none if it may have been freed.
@@ -239,9 +244,34 @@ Digest Record::digest() const {
   return {whole.hash, whole.size};
 }
 
-void Record::point_to(const char* message) {
+Bytes Record::share() const {
+  const BytesView message = encoded();
+  Bytes own = Bytes::attach(message.data(), message.size());
+  Bytes shared = own;
+  std::move(own).detach();
+  return shared;
+}
+
+Bytes Record::replace_message(Bytes message) {
   ASSERT(is_large());
-  std::memcpy(data_ + allocation_size() - sizeof(Whole), &message, sizeof message);
+  const Header header(data_);
+  Whole whole = whole_of(header);
+  ASSERT(message.empty() || message.size() == whole.size);
+  Bytes former = Bytes::attach(whole.message, whole.size);
+  whole.message = std::move(message).detach();
+  store(whole, header);
+  return former;
+}
+
+bool Record::is_held() const { return whole_of(Header(data_)).holders > 0; }
+
+void Record::add_holders(std::int32_t change) {
+  ASSERT(is_large());
+  const Header header(data_);
+  Whole whole = whole_of(header);
+  whole.holders += change;
+  ASSERT(whole.holders >= 0);
+  store(whole, header);
 }
 
 BytesView Record::key() const {

@@ -6,8 +6,8 @@
 //   flags | previous, older | far, far_main | ordinal | sub | size | KeyValue message, `size` bytes
 //         | chained         | far           | chained |
 //
-// A record with a large value is an outline: its message lacks the value. A pointer to the whole message follows, with
-// the hash and the size of that message. The pointer is null while the value is only on disk (values.h).
+// A record with a large value is an outline: its message lacks the value. A reference to the whole message follows,
+// with its hash, its size and the number of its holders. It is null while the value is only on disk (values.h).
 //
 // The records of one key form a chain from the newest to the oldest, through all its generations. `ordinal` counts the
 // links to the key's first record. Every 16th record also has a far link that skips 16, 256, 4,096 ... records, so that
@@ -100,8 +100,12 @@ class Record {
   bool is_large() const;
   /// Whether its value is only on disk.
   bool is_missing() const;
-  /// Requires: is_large().
+  /// Requires, here and below: is_large().
   Digest digest() const;
+  /// The same bytes as encoded(), which stay valid without the record.
+  Bytes share() const;
+  /// Whether a reader keeps its value in memory (holds.h).
+  bool is_held() const;
 
   /// The following functions are for the store only.
   struct Far {
@@ -116,8 +120,9 @@ class Record {
   Record previous() const;
   Far far() const;
   void forget_previous();
-  /// `message` may be null.   Requires: is_large().
-  void point_to(const char* message);
+  /// Returns the former message. Either may be empty.   Requires, for both: is_large().
+  Bytes replace_message(Bytes message);
+  void add_holders(std::int32_t change);
   /// The counted bytes of the key's earlier records. Those that were freed count until recount().
   std::uint64_t older_bytes() const;
   /// Returns by how much they fall.   Requires: older_bytes() > 0, and `oldest` is the end of this record's chain.

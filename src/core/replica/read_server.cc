@@ -21,7 +21,6 @@ void ReadServer::run(Instant now, Effects& effects) {
     if (warmed == 0) warmed = state_.store().warm(calls_.reads.ready().size(), key_at);
     bytes_left = left_of(bytes_left, take(now, calls_.reads.take_next(), false, effects));
   }
-  reads_are_behind_ = calls_.reads.has_ready();
 }
 
 void ReadServer::produce(Instant now, RequestId id, Effects& effects) {
@@ -65,10 +64,6 @@ std::uint64_t ReadServer::take(Instant now, Read&& read, bool is_granted, Effect
     // It is served again when they have come.
   } else if (const auto asker = calls_.waiting.take_asker(read.key)) {
     if (kv::has_keys(method)) calls_.watches.on_read(read.caller.connection);
-    if (is_large_get(read)) {
-      list(read.request, *asker, effects);
-      return 256;
-    }
     serve(now, read.request, *asker, effects);
   }
   return cost.bytes();
@@ -111,23 +106,17 @@ bool ReadServer::awaits_values(Read& read, Effects& effects) {
   const std::vector<mvcc::Record> records = state_.applier->values_to_read(read.request);
   std::uint64_t bytes = 0;
   for (const mvcc::Record record : records) bytes += record.is_missing() ? record.size() : 0;
+  // A large get is answered like a list, which fetches its own values.
+  if (read.request.method() == kv::Method::range && bytes > calls_.scheduler.reply_bytes_max(read.caller.connection))
+    return false;
   if (const Limit limit = state_.memory.exceeded(Use::reads, bytes, &Limits::held_values_bytes_max)) {
     calls_.refuse_at(limit, *calls_.waiting.take(read.key), effects);
   } else if (bytes > 0) {
     // Its keys may change meanwhile. Their new values stay in memory, so that it never waits twice.
-    state_.holds.hold({mvcc::Holder::Kind::read, read.key}, records, store.current_revision());
+    state_.holds.hold({mvcc::Holder::Kind::read, read.key}, store.values(), records, store.current_revision());
     calls_.reads.suspend(std::move(read));
   }
   return bytes > 0;
-}
-
-bool ReadServer::is_large_get(const Read& read) const {
-  // With credit, the budget of a step bounds large gets. But many would keep small reads waiting.
-  if (!reads_are_behind_ && calls_.scheduler.has_credit(read.caller.connection)) return false;
-  const auto* get = get_if<kv::RangeRequest>(&read.request.body());
-  if (get == nullptr || !get->range.is_single()) return false;
-  const mvcc::Record record = state_.store().get(get->range.key, state_.store().current_revision());
-  return record && record.size() > calls_.scheduler.reply_bytes_max(read.caller.connection);
 }
 
 void ReadServer::serve(Instant now, const kv::Request& request, const Asker& asker, Effects& effects) {
@@ -167,7 +156,9 @@ void ReadServer::serve(Instant now, const kv::Request& request, const Asker& ask
     default:
       break;
   }
-  Result<Bytes> response = state_.applier->read(request, state_.header(), now);
+  Result<Bytes> response =
+      state_.applier->read(request, state_.header(), now, calls_.scheduler.reply_bytes_max(asker.connection));
+  if (!response && response.error() == ErrorCode::reply_too_large) return list(request, asker, effects);
   if (!response) return effects.replies.push_back({id, response.error()});
   reply(std::move(response).value());
 }

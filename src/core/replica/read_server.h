@@ -31,13 +31,10 @@ class ReadServer {
   bool awaits_values(Read& read, Effects& effects);
   void serve(Instant now, const kv::Request& request, const Asker& asker, Effects& effects);
   void list(const kv::Request& request, const Asker& asker, Effects& effects);
-  bool is_large_get(const Read& read) const;
 
   ReplicaState& state_;
   Calls& calls_;
   Parts& parts_;
-  bool reads_are_behind_ = false;  ///< The last step has left ready reads.
-  METASTORE_FIELDS(reads_are_behind_);
 };
 
 }  // namespace metastore

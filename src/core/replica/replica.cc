@@ -262,12 +262,13 @@ void Replica::on_fetched(const Fetched& event, Effects& effects) {
   using Kind = mvcc::Holder::Kind;
   const std::optional<mvcc::Holder> holder = parts_.values.on_fetched(event, effects);
   if (!holder.has_value()) return;
+  const bool is_answer = holder->kind == Kind::answer || holder->kind == Kind::small_answer;
+  if (holder->kind == Kind::read || (is_answer && calls_.large_answers.answer(RequestId(holder->id)).is_by_key()))
+    parts_.values.on_read_by_key(*holder);
   // The other holders look at the end of the turn whether they still wait.
   if (holder->kind == Kind::read) calls_.reads.resume(holder->id);
   if (holder->kind == Kind::outbox) calls_.watches.drained(RequestId(holder->id), 0);
-  if (holder->kind == Kind::answer || holder->kind == Kind::small_answer) {
-    calls_.large_answers.on_fetched(state_.store(), RequestId(holder->id), effects);
-  }
+  if (is_answer) calls_.large_answers.on_fetched(state_.store(), RequestId(holder->id), effects);
 }
 
 void Replica::take_raft_output(Effects& effects) {
@@ -333,7 +334,7 @@ bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effe
       state_.applier->apply_some(entry.data.view(), state_.header(), now, state_.config.limits.apply_bytes_a_step);
   parts_.large_transactions.on_work(state_.applier->work_bytes() - work_bytes);
   if (!result.has_value()) {
-    state_.holds.hold(entry_holder, state_.applier->needed());
+    state_.holds.hold(entry_holder, state_.store().values(), state_.applier->needed());
     return false;
   }
   kv::Applied& applied = *result;
@@ -383,7 +384,7 @@ void Replica::end_readers(Effects& effects) {
     calls_.end_stream(id, ErrorCode::leader_changed, effects);
   }
   parts_.key_hashes.end_all(ErrorCode::leader_changed, effects);
-  state_.holds.release_all();
+  state_.holds.release_all(state_.applier->store().values());
   calls_.reads.resume_all();
 }
 

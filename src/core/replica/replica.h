@@ -135,7 +135,8 @@ class Replica {
   bool keeps_applied_ = false;
   std::vector<AppliedEntry> applied_;
   // No decision depends on trail_, last_trail_, keeps_applied_ and applied_.
-  METASTORE_FIELDS(state_, calls_, parts_, router_, read_server_);
+  // It has no state: read_server_.
+  METASTORE_FIELDS(state_, calls_, parts_, router_);
 };
 
 }  // namespace metastore

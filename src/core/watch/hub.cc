@@ -241,7 +241,7 @@ bool Hub::hold_if_missing(const mvcc::Store& store) {
     if (has_previous && previous) needed.push_back(previous);
   }
   if (!mvcc::is_any_missing(needed)) return false;
-  holds_.hold(live_holder, needed);
+  holds_.hold(live_holder, store.values(), needed);
   return true;
 }
 
@@ -429,7 +429,7 @@ void Hub::catch_up(mvcc::Holder pass, const mvcc::Store& store, const kv::Header
   Audience audience(store, slice_, begin, watchers_);
   std::vector<mvcc::Record> needed;
   if (const auto missing = store.values().has_missing() ? audience.add_needed(needed) : std::nullopt) {
-    if (*missing == slice_.front().mod_revision()) return holds_.hold(pass, needed);
+    if (*missing == slice_.front().mod_revision()) return holds_.hold(pass, store.values(), needed);
     end = missing->previous();
   }
   for (const Audience::Group& group : audience.groups()) {

@@ -135,8 +135,8 @@ TEST_CASE("a previous value on disk delays only the watchers that want it") {
   const std::string large(2'000, 'x');
   driver.put("a", large);
   const mvcc::Record former = driver.store.get("a", Revision(2));
-  const Bytes on_disk = driver.store.values().share(former);
-  driver.store.values().drop_oldest(driver.holds);
+  const Bytes on_disk = former.share();
+  driver.store.values().drop_oldest();
   driver.hub.open(first_stream);
   driver.watch({.key = "a", .range_end = "c", .prev_kv = true});
   driver.watch({.key = "a", .range_end = "c"});

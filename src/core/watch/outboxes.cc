@@ -36,7 +36,7 @@ bool Outboxes::has_values(RequestId stream, const LargeEvents& events, const mvc
   if (!store.values().has_missing()) return true;
   const std::vector<mvcc::Record> records = events.ahead(store, bytes_max);
   if (!mvcc::is_any_missing(records)) return true;
-  holds_.hold(holder_of(stream), records);
+  holds_.hold(holder_of(stream), store.values(), records);
   return false;
 }
 

@@ -14,6 +14,7 @@
 
 #include "core/base/fields.h"
 #include "core/base/variant.h"
+#include "core/mvcc/holds.h"
 #include "core/watch/large_events.h"
 
 namespace metastore::watch {

@@ -94,7 +94,7 @@ kv::Spliced encode_events(const mvcc::Store& store, std::span<const std::pair<mv
     write_all(out, [&](std::uint32_t number, mvcc::Record record) {
       if (!values.is_worth_sharing(record)) return kv::write_record(out, number, record);
       out.open(number, record.size());
-      encoded.share(static_cast<std::size_t>(out.end() - begin), values, record);
+      encoded.share(static_cast<std::size_t>(out.end() - begin), record);
     });
     ASSERT(out.end() == begin + copied_bytes);
   });

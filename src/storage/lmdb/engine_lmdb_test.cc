@@ -138,7 +138,7 @@ TEST_CASE("a checkpoint shares large values with the store, and the engine store
     }
     transaction.commit();
   }
-  const Checkpoint shared = join_rows({}, records, store.values(), {});
+  const Checkpoint shared = join_rows({}, records, {});
   const Checkpoint copied{{}, whole.take()};
   REQUIRE(shared.messages.size() == 4);
   CHECK((shared.messages.back().data() == records.back().encoded().data()));

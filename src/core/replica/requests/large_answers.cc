@@ -12,8 +12,8 @@ namespace {
 
 /// Looking at this many keys costs about as much as the request itself.
 constexpr std::uint64_t small_answer_keys = 256;
-/// Without a client's deadline, an answer up to this size waits for the disk no longer than a get. A longer one may
-/// take any time.
+/// Without a client's deadline, an answer up to this size waits for the disk no longer than a small get. A longer one
+/// may take any time.
 constexpr std::uint64_t timed_answer_bytes = 131'072;
 
 }  // namespace
@@ -34,7 +34,7 @@ void LargeAnswers::begin(const mvcc::Store& store, const Asker& asker, kv::Answe
   const auto [found, is_new] = answers_.try_emplace(asker.id, Sending{asker, std::move(answer), {asker.connection}});
   ASSERT(is_new);
   found->second.is_small = is_small;
-  is_small ? hold(found->second, shown) : advance(found, store, granted_bytes, effects);
+  is_small ? hold(found->second, store, shown) : advance(found, store, granted_bytes, effects);
   if (contains(asker.id)) effects.executed.push_back(asker.id);
 }
 
@@ -64,15 +64,15 @@ bool LargeAnswers::has_values(Sending& sending, const mvcc::Store& store, std::u
       std::min(credit, limits_.fetch_bytes) / scheduler_.grant_bytes() * scheduler_.grant_bytes();
   holds_.release(sending.holder());
   const auto records = sending.answer.ahead(store, std::max(keys, limits_.range_keys_a_step), std::max(bytes, window));
-  hold(sending, records);
+  hold(sending, store, records);
   std::uint64_t held_bytes = 0;
   for (const mvcc::Record record : records) held_bytes += record.size();
   if (!sending.has_begun) scheduler_.promise(sending.cursor, held_bytes);
   return false;
 }
 
-void LargeAnswers::hold(const Sending& sending, std::span<const mvcc::Record> records) {
-  holds_.hold(sending.holder(), records);
+void LargeAnswers::hold(const Sending& sending, const mvcc::Store& store, std::span<const mvcc::Record> records) {
+  holds_.hold(sending.holder(), store.values(), records);
   if (is_timed(sending)) deadlines_.emplace(sending.asker.timeout_at, sending.asker.id);
 }
 
@@ -96,7 +96,7 @@ void LargeAnswers::advance(Found found, const mvcc::Store& store, std::uint64_t 
   if (const std::vector<mvcc::Record> sorted = answer.take_sorted(); !is_measured && !sorted.empty()) {
     const Limit limit = memory_.exceeded(Use::reads, store.values().lent_bytes(), &Limits::held_values_bytes_max);
     if (limit != nullptr && mvcc::is_any_missing(sorted)) return refuse_at(limit, found, effects);
-    holds_.hold(sending.holder(), sorted);
+    holds_.hold(sending.holder(), store.values(), sorted);
   }
   if (is_measured && granted_bytes > 0) {
     const std::uint64_t whole = answer.message_bytes();
@@ -104,7 +104,7 @@ void LargeAnswers::advance(Found found, const mvcc::Store& store, std::uint64_t 
       return refuse_at(&Limits::reply_bytes_max, found, effects);
     const bool fits = !answer.is_stream() && !sending.has_begun && whole <= granted_bytes;
     const std::uint64_t bytes = fits ? whole : scheduler_.grant_bytes();
-    if (has_values(sending, store, left, bytes)) part = answer.read(store, left, bytes);
+    if (has_values(sending, store, left, bytes)) part = answer.read(store, left, bytes, scheduler_.grant_bytes());
   }
   scheduler_.charge(sending.cursor.connection,
                     std::max(part.size(), (keys - left) * limits_.range_bytes_a_step / limits_.range_keys_a_step));
@@ -135,7 +135,7 @@ void LargeAnswers::send(Found found, kv::Answer::Part part, Effects& effects) {
   Sending& sending = found->second;
   const bool is_finished = sending.answer.is_finished();
   scheduler_.on_sent(sending.cursor, part.size());
-  if (is_finished && !sending.has_begun && !sending.answer.is_stream()) {
+  if (is_finished && !sending.has_begun && !sending.answer.is_stream() && part.shared.empty()) {
     effects.replies.push_back({id, std::move(part.bytes)});
     return forget(found);
   }

@@ -85,7 +85,7 @@ class LargeAnswers {
   bool has_values(Sending& sending, const mvcc::Store& store, std::uint64_t keys, std::uint64_t bytes);
   /// Whether it times out while it waits for values.   Requires: it is measured.
   static bool is_timed(const Sending& sending);
-  void hold(const Sending& sending, std::span<const mvcc::Record> records);
+  void hold(const Sending& sending, const mvcc::Store& store, std::span<const mvcc::Record> records);
   void send(Found found, kv::Answer::Part part, Effects& effects);
   void end(Found found, std::optional<ErrorCode> error, Effects& effects);
   void refuse_at(Limit limit, Found found, Effects& effects);

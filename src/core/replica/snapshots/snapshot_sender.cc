@@ -120,7 +120,7 @@ bool SnapshotSender::read(MemberId peer, Transfer& transfer, const mvcc::Store& 
   std::optional<Bytes> rows = transfer.reader.read(store, limits_.snapshot_part_bytes, keys_left_);
   if (const std::vector<mvcc::Record> needed = transfer.reader.take_needed(); !needed.empty()) {
     holds_.release(snapshot_holder(peer));
-    holds_.hold(snapshot_holder(peer), needed);
+    holds_.hold(snapshot_holder(peer), store.values(), needed);
   }
   if (!rows.has_value()) return false;
   bytes_left_ -= std::min<std::uint64_t>(bytes_left_, rows->size());

@@ -16,6 +16,7 @@
 #include "core/base/ids.h"
 #include "core/base/limits.h"
 #include "core/base/time.h"
+#include "core/mvcc/holds.h"
 #include "core/raft/types.h"
 #include "core/replica/boundary/peer_messages.h"
 #include "core/replica/stored/image_reader.h"

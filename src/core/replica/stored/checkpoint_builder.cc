@@ -73,8 +73,8 @@ Checkpoint CheckpointBuilder::take(Instant now, const raft::Mark& applied, kv::A
     kept_erases_.pop_front();
   }
   const Bytes others = rows_.take();
-  Checkpoint checkpoint = join_rows(others.view().substr(0, before_records), records, applier.store().values(),
-                                    others.view().substr(before_records));
+  Checkpoint checkpoint =
+      join_rows(others.view().substr(0, before_records), records, others.view().substr(before_records));
   rows_bytes_ = checkpoint.size_bytes();
   checkpoint.applied_index = emitted_;
   checkpoint.erases_bytes = others.size() - before_erases;

@@ -117,8 +117,7 @@ void put_record(RowWriter& rows, mvcc::Record record, BytesView message) {
   rows.put(Table::records, NumberKey(record.revision()).view(), is_tombstone, message);
 }
 
-Checkpoint join_rows(BytesView before, std::span<const mvcc::Record> records, const mvcc::Values& values,
-                     BytesView after) {
+Checkpoint join_rows(BytesView before, std::span<const mvcc::Record> records, BytesView after) {
   Checkpoint checkpoint;
   const auto is_outlined = [](mvcc::Record record) {
     return record.is_large() && record.value().size() > mvcc::small_value_bytes_max;
@@ -131,7 +130,7 @@ Checkpoint join_rows(BytesView before, std::span<const mvcc::Record> records, co
     if (is_outlined(record)) {
       const auto [head, lease] = record.around_value();
       value_size = outlines.emplace_back(begin_outline(record.digest())).append(head).append(lease).size();
-      checkpoint.messages.push_back(values.share(record));
+      checkpoint.messages.push_back(record.share());
     }
     size += row_size(any_key.view(), value_size);
   }

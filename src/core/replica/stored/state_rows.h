@@ -92,8 +92,7 @@ inline BytesView whole_row_message(BytesView row) { return row.substr(put_mark.s
 
 /// A checkpoint with the rows of the records between other rows. It shares the values that outline_row() would leave
 /// out, and copies the others once.
-Checkpoint join_rows(BytesView before, std::span<const mvcc::Record> records, const mvcc::Values& values,
-                     BytesView after);
+Checkpoint join_rows(BytesView before, std::span<const mvcc::Record> records, BytesView after);
 /// Takes the first of a checkpoint's `messages` if `row` is an outline. Otherwise the result is empty.
 BytesView take_message(const Row& row, std::span<const Bytes>& messages);
 /// Its rows without outlines, for an engine that stores none. A bump gets its own key.

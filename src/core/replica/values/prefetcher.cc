@@ -54,7 +54,7 @@ void Prefetcher::run() {
   }
   if (missing_.empty()) return;
   batches_.push_back({++last_id_, seen_, bytes_ - bytes_before});
-  state_.holds.hold({mvcc::Holder::Kind::later_entries, last_id_}, missing_);
+  state_.holds.hold({mvcc::Holder::Kind::later_entries, last_id_}, state_.store().values(), missing_);
   missing_.clear();
 }
 

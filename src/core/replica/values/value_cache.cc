@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/base/prng.h"
+
 namespace metastore {
 
 namespace {
@@ -15,21 +17,33 @@ std::optional<mvcc::Holder> ValueCache::on_fetched(const Fetched& event, Effects
   const mvcc::Fetch* fetch = state_.holds.find(event.id);
   ASSERT(fetch != nullptr);
   ASSERT(fetch->records.size() == event.messages.size());
-  const std::vector<mvcc::Wanted>& wanted = fetch->records;
   if (!state_.holds.is_awaited(event.id)) return state_.holds.end_fetch(event.id, true);
-  for (std::size_t i = 0; i < wanted.size(); ++i) {
-    // A compaction may have freed the record meanwhile, and erased its row.
-    const mvcc::Record record = values().find(wanted[i].revision);
-    if (!record || !record.is_missing()) continue;
-    if (!event.messages[i].empty()) {
-      values().lend(record, event.messages[i]);
-      continue;
-    }
+  // A compaction may have freed a record meanwhile, and erased its row.
+  std::vector<mvcc::Record> records = state_.holds.records_of(event.id, values());
+  const auto is_needed = [&](std::size_t i) { return records[i] && records[i].is_missing(); };
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    if (!event.messages[i].empty() || !is_needed(i)) continue;
     // A snapshot may have replaced the engine's rows already. The holder then waits for the new store.
-    if (!checkpoints_.is_paused()) effects.lost_record = wanted[i].revision;
+    if (!checkpoints_.is_paused()) effects.lost_record = fetch->records[i].revision;
     return state_.holds.end_fetch(event.id, false);
   }
-  return state_.holds.end_fetch(event.id, true);
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    if (is_needed(i)) values().lend(records[i], event.messages[i]);
+  }
+  std::erase(records, mvcc::Record());
+  const std::optional<mvcc::Holder> holder = state_.holds.end_fetch(event.id, true);
+  state_.holds.hold(*holder, values(), records);
+  return holder;
+}
+
+void ValueCache::on_read_by_key(mvcc::Holder holder) {
+  const std::span<const mvcc::Bookmark> held = state_.holds.held_by(holder);
+  const mvcc::Record record = held.size() == 1 ? values().follow(held.front()) : mvcc::Record();
+  if (!record || record.size() > favorite_bytes_max() || !rereads_.note(held.front())) return;
+  // If more values are read in turn than fit, each would displace the next one. So few may displace any.
+  const bool fits = values().favorite_bytes() + record.size() <= favorite_bytes_max() &&
+                    values().favorites() < Rereads::remembered_max;
+  if (fits || Prng(holder.id, "favorite").chance(1, 8)) values().favor(record);
 }
 
 bool ValueCache::must_drop() const {
@@ -54,15 +68,16 @@ void ValueCache::warm() {
   const std::uint64_t room = target - cached;
   const auto records = values().below_watermark(std::min(room, state_.config.limits.fetch_bytes), room);
   is_warming_ = !records.empty();
-  state_.holds.hold(warming_holder, records);
+  state_.holds.hold(warming_holder, values(), records);
 }
 
 void ValueCache::run(Effects& effects) {
   warm();
-  for (const mvcc::RevisionPair revision : state_.holds.take_released()) values().take_back(revision);
-  for (std::uint64_t left = state_.config.limits.compact_records_a_step; left > 0 && must_drop(); --left) {
-    values().drop_oldest(state_.holds);
-  }
+  state_.holds.give_back(values());
+  while (values().favorite_bytes() > favorite_bytes_max() || values().favorites() > Rereads::remembered_max)
+    values().drop_favorite();
+  for (std::uint64_t left = state_.config.limits.compact_records_a_step; left > 0 && must_drop(); --left)
+    values().drop_oldest();
   state_.holds.begin_fetches(effects.fetches);
 }
 

@@ -29,7 +29,7 @@ struct Spilled : testing::Driver {
     for (int key = 0; key < 10; ++key) ask(100 + key, kv::Method::put, testing::put(key_of(key), value_of(key)));
     REQUIRE(values().missing_bytes() == 0);
     save();
-    REQUIRE(values().cached_bytes() <= budget);
+    REQUIRE(values().cached_bytes() <= config_.limits.value_cache_bytes);
   }
   const mvcc::Values& values() const { return replica.store().values(); }
   void ask(std::uint64_t id, kv::Method method, Bytes message) {
@@ -74,6 +74,82 @@ TEST_CASE_FIXTURE(Spilled, "a get waits for its value alone, and the value leave
   end_fetches();
   CHECK(got(1) == value_of(0));
   CHECK(values().lent_bytes() == 0);
+}
+
+/// It has 40 keys, and room for eight values. Two of them may be favorites.
+struct Reread : Spilled {
+  static Config roomy() {
+    Config config = tight();
+    config.limits.value_cache_bytes = 8'500;
+    return config;
+  }
+  Reread() : Spilled(roomy()) {
+    for (int key = 10; key < 40; ++key) ask(100 + key, kv::Method::put, testing::put(key_of(key), value_of(key)));
+    save();
+  }
+  /// Returns whether the get has needed the disk.
+  bool misses(int key) {
+    const std::uint64_t before = replica.holds().fetched_bytes();
+    ask(++last_id, kv::Method::range, testing::range(key_of(key)));
+    CHECK(got(last_id) == value_of(key));
+    CHECK(values().cached_bytes() <= config.limits.value_cache_bytes);
+    return replica.holds().fetched_bytes() > before;
+  }
+  std::uint64_t last_id = 1'000;
+};
+
+TEST_CASE_FIXTURE(Reread, "an old value stays after its second get, also beside lists, writes and other gets") {
+  CHECK(misses(0));
+  CHECK(misses(0));
+  CHECK_FALSE(misses(0));
+  for (int list = 0; list < 3; ++list) ask(++last_id, kv::Method::range, all_by_value());
+  for (int key = 40; key < 60; ++key) ask(++last_id, kv::Method::put, testing::put(key_of(key), value_of(key)));
+  save();
+  for (int key = 1; key < 30; ++key) CHECK(misses(key));
+  CHECK_FALSE(misses(0));
+  CHECK(values().favorites() == 1);
+  CHECK(values().lent_bytes() == 0);
+}
+
+TEST_CASE_FIXTURE(Reread, "favorites take a quarter of the cache, and yield to other uses of the memory") {
+  for (int key = 0; key < 20; ++key) misses(key / 2);
+  CHECK(values().favorites() == 2);
+  turn({MemoryCharged{Use::requests, replica.memory().usable()}});
+  CHECK(values().cached_bytes() == 0);
+}
+
+TEST_CASE_FIXTURE(Reread, "if more values are read in turn than fit, most of them stay") {
+  int missed = 0;
+  for (int get = 0; get < 120; ++get) missed += misses(get % 3);
+  CHECK(missed < 60);
+}
+
+TEST_CASE_FIXTURE(Reread, "new favorites replace those that are no longer read") {
+  for (int get = 0; get < 4; ++get) misses(get / 2);
+  for (int get = 0; get < 50; ++get) misses(5);
+  CHECK_FALSE(misses(5));
+}
+
+TEST_CASE_FIXTURE(Reread, "a compaction frees a favorite") {
+  misses(0);
+  misses(0);
+  ask(1, kv::Method::put, testing::put(key_of(0), "small"));
+  etcdserverpb::CompactionRequest compaction;
+  compaction.set_revision(replica.store().current_revision().value());
+  ask(2, kv::Method::compact, encoded(compaction));
+  CHECK(values().favorite_bytes() == 0);
+}
+
+TEST_CASE_FIXTURE(Spilled, "a large get fetches its value once, and shares it with the response") {
+  const std::string value(200'000, 'v');
+  ask(1, kv::Method::put, testing::put("large", value));
+  save();
+  const std::uint64_t before = replica.holds().fetched_bytes();
+  ask(2, kv::Method::range, testing::range("large"));
+  CHECK((replica.holds().fetched_bytes() - before) / value.size() == 1);
+  REQUIRE(chunks.size() == 1);
+  CHECK(chunks.front().records_hash != 0);
+  CHECK(received<etcdserverpb::RangeResponse>(RequestId(2)).at(0).kvs(0).value() == value);
 }
 
 TEST_CASE_FIXTURE(Spilled, "an entry that compares a missing value holds up later ones, and the member sleeps") {
@@ -144,7 +220,7 @@ TEST_CASE_FIXTURE(Spilled, "a short list times out on a stalled disk as a get do
   CHECK(error(1) == ErrorCode::timeout);
   CHECK_FALSE(has_answered(2));
   end_fetches();
-  CHECK(answer<etcdserverpb::RangeResponse>(2).value().kvs_size() == 3);
+  CHECK(received<etcdserverpb::RangeResponse>(RequestId(2)).at(0).kvs_size() == 3);
 }
 
 TEST_CASE("a sort that would hold too many values is refused") {
