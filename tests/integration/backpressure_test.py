@@ -7,6 +7,7 @@ real one. Each test then prints its time and the member's peak memory."""
 
 import concurrent.futures
 import contextlib
+import itertools
 import json
 import re
 import resource
@@ -16,6 +17,7 @@ import subprocess
 import time
 import unittest
 import urllib.request
+from pathlib import Path
 
 from tests.integration.frames import Connection, exchange, field, prefixed
 from tests.integration.http_client import HttpClient, b64
@@ -33,8 +35,8 @@ def scaled(small, real):
     return real * TIMES if TIMES else small
 
 
-def put(value_bytes):
-    return prefixed(field(1, b"key") + field(2, bytes(value_bytes)))
+def put(value_bytes, key=b"key"):
+    return prefixed(field(1, key) + field(2, bytes(value_bytes)))
 
 
 def is_established(connection):
@@ -174,10 +176,16 @@ class Backpressure(unittest.TestCase):
 
     def test_stalled_readers_are_closed_when_their_memory_is_needed(self):
         self.start(limits=",client_stall_ms=200")
-        self.calls(self.connect(), 1, b"KV/Put", put(1_400_000))
-        for one in (readers := self.connect(scaled(30, 200))):
+        # Gets of one key would share its value, and never fill the pool.
+        keys = [b"key%d" % number for number in range(scaled(10, 100))]
+        for key in keys:
+            self.calls(self.connect(), 1, b"KV/Put", put(1_400_000, key))
+        # From here on, the peak of the memory is the readers' alone. Source: proc_pid_clear_refs(5).
+        Path(f"/proc/{self.server.process.pid}/clear_refs").write_text("5", encoding="ascii")
+        self.resident = self.server.resident()
+        for one, key in zip(readers := self.connect(scaled(30, 200)), itertools.cycle(keys)):
             one.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-            one.call(b"KV/Range", prefixed(field(1, b"key")))
+            one.call(b"KV/Range", prefixed(field(1, key)))
             one.write()
         # The kernel takes a reader's first bytes. So the member may find that it is slow before it has stalled.
         line = json.loads(wait_until(lambda: re.findall(".* bytes that others need.*", self.server.log()))[0])
