@@ -137,7 +137,10 @@ std::string_view ExcuseOracle::check_held_records(const Effects& effects) {
   for (const auto& [peer, counts] : replica.metrics().counts.snapshots_sent)
     failures += std::ranges::count(replica.raft().conf_state().voters, peer) > 0 ? counts.failures : 0;
   const bool has_failed = std::exchange(failed_snapshots_, failures) < failures;
-  const bool is_for_memory = std::ranges::count(effects.log_lines, &Limits::memory_bytes_max, limit_of) > 0;
+  // A refused call names this limit too, but only the end of a pin names a cause.
+  const bool is_for_memory = std::ranges::any_of(effects.log_lines, [](const LogLine& line) {
+    return limit_of(line) == &Limits::memory_bytes_max && std::ranges::count(line.fields, "cause", &LogField::key) > 0;
+  });
   return has_failed && is_for_memory && !pressure_.may_be_full(12)
              ? "gives up a voter's snapshot although it has memory"
              : "";
