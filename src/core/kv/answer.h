@@ -51,9 +51,8 @@ class Answer {
   /// Continues the first pass and subtracts the keys that it looks at from `keys`. Returns true once the pass is over.
   bool measure(const mvcc::Store& store, std::uint64_t& keys);
   bool is_measured() const { return measured_ == items_.size(); }
-  /// The records that measure() has begun to sort by value since the last call. They must be in memory for the rest of
-  /// the first pass.
-  std::vector<mvcc::Record> take_sorted() { return std::exchange(sorted_, {}); }
+  /// The records that measure() has begun to sort by value since the last call.
+  SortedValues take_sorted() { return std::exchange(sorted_, {}); }
   /// The size of the whole response, if it is one message.   Requires: measured.
   std::uint64_t message_bytes() const { return items_.front().size_bytes; }
 
@@ -96,7 +95,7 @@ class Answer {
   std::size_t paused_ = 0;
   bool is_within_ = false;  ///< The next item to read has begun.
   std::uint64_t held_bytes_ = 0;
-  std::vector<mvcc::Record> sorted_;
+  SortedValues sorted_;
   // Of no use between steps: sorted_.
   METASTORE_FIELDS(header_, items_, is_stream_, pinned_, measured_, read_, paused_, is_within_, held_bytes_);
 };

@@ -34,7 +34,7 @@ void Listing::add(Record record) {
   selected_bytes_ += record_field_size(proto::RangeResponse::kvs, record, shown_);
 }
 
-bool Listing::measure(const mvcc::Store& store, std::uint64_t& keys, std::vector<Record>& sorted) {
+bool Listing::measure(const mvcc::Store& store, std::uint64_t& keys, SortedValues& sorted) {
   while (keys > 0 && phase_ < Phase::reading) {
     if (phase_ == Phase::selecting) {
       select(store, keys, sorted);
@@ -47,18 +47,18 @@ bool Listing::measure(const mvcc::Store& store, std::uint64_t& keys, std::vector
   return phase_ >= Phase::reading;
 }
 
-std::uint64_t Listing::add_large(const mvcc::Store& store, std::uint64_t keys, std::vector<Record>& sorted) const {
+std::uint64_t Listing::add_large(const mvcc::Store& store, std::uint64_t keys, SortedValues& sorted) const {
   std::uint64_t left = keys;
   std::uint64_t bytes = 0;
   const std::optional<BytesView> rest_key = store.range_some(rest(), moment_, left, [&](Record record) {
     if (bytes >= sorted_bytes_a_slice) return false;
-    if (record.is_large() && passes(request_, record)) bytes += sorted.emplace_back(record).size();
+    if (record.is_large() && passes(request_, record)) bytes += sorted.records.emplace_back(record).size();
     return true;
   });
   return rest_key ? keys - left : keys;
 }
 
-void Listing::select(const mvcc::Store& store, std::uint64_t& keys, std::vector<Record>& sorted) {
+void Listing::select(const mvcc::Store& store, std::uint64_t& keys, SortedValues& sorted) {
   const bool in_key_order = is_in_key_order(request_);
   const bool is_first = fetched_ == 0;
   const std::uint64_t limit = fetch_limit(request_);
@@ -66,9 +66,14 @@ void Listing::select(const mvcc::Store& store, std::uint64_t& keys, std::vector<
   const std::uint64_t cost = in_key_order || request_.limit == 1 ? 1 : looks_per_sorted_key;
   std::uint64_t given = (keys + cost - 1) / cost;
   if (request_.sort_target == SortTarget::value) {
-    const std::size_t before = sorted.size();
+    // With a small limit, the values that have lost are given back, and the next ones reuse their memory.
+    if (sorted_ <= given) {
+      sorted = {records_of_runs(), true};
+      std::erase_if(sorted.records, [](Record record) { return !record.is_large(); });
+    }
+    const std::size_t before = sorted.records.size();
     given = add_large(store, given, sorted);
-    if (mvcc::is_any_missing(std::span(sorted).subspan(before))) {
+    if (mvcc::is_any_missing(std::span(sorted.records).subspan(before))) {
       keys = 0;
       return;
     }
@@ -89,7 +94,7 @@ void Listing::select(const mvcc::Store& store, std::uint64_t& keys, std::vector<
   next_key_ = rest_key.value_or(BytesView());
 
   if (!in_key_order) {
-    if (!found.empty()) add_run(found);
+    if (!found.empty()) add_run(std::move(found));
   } else if (is_first && is_over) {
     // Records found in a single slice are kept, so that they need not be found again.
     is_kept_ = true;
@@ -98,7 +103,20 @@ void Listing::select(const mvcc::Store& store, std::uint64_t& keys, std::vector<
   if (is_over) end_selection(rest_key.has_value());
 }
 
-void Listing::add_run(const std::vector<Record>& records) {
+std::vector<Record> Listing::records_of_runs() const {
+  std::vector<Record> records;
+  for (const Run& run : runs_) records.insert(records.end(), run.records.begin(), run.records.end());
+  return records;
+}
+
+void Listing::add_run(std::vector<Record> records) {
+  // Few earlier records compete with the new ones, so that no more values than the limit are kept.
+  if (request_.sort_target == SortTarget::value && sorted_ <= records.size()) {
+    const std::vector<Record> earlier = records_of_runs();
+    records.insert(records.begin(), earlier.begin(), earlier.end());
+    runs_.clear();
+    sorted_ = 0;
+  }
   std::vector<SortKey> sorted;
   sorted.reserve(records.size());
   for (const Record record : records) sorted.emplace_back(request_, record, sorted.size());
@@ -134,18 +152,18 @@ void Listing::sort(std::uint64_t& keys) {
   if (selected_ == 0) std::make_heap(runs_.begin(), runs_.end(), goes_later);
   while (!runs_.empty() && !has_reached_limit()) {
     if (keys == 0) return;
-    keys -= std::min(keys, looks_per_sorted_key);
     std::pop_heap(runs_.begin(), runs_.end(), goes_later);
     Run& run = runs_.back();
-    add(run.front.record);
-    kept_.push_back(run.front.record);
-    if (++run.next == run.records.size()) {
-      runs_.pop_back();
-    } else {
+    // Records that were written together often follow each other, and then the heap stays as it is.
+    do {
+      keys -= std::min(keys, looks_per_sorted_key);
+      add(run.front.record);
+      kept_.push_back(run.front.record);
+      if (++run.next == run.records.size()) break;
       run.front = {request_, run.records[run.next], run.place};
       if (run.next + 1 < run.records.size()) run.records[run.next + 1].prefetch();
-      std::push_heap(runs_.begin(), runs_.end(), goes_later);
-    }
+    } while (keys > 0 && !has_reached_limit() && !goes_later(run, runs_.front()));
+    run.next == run.records.size() ? runs_.pop_back() : std::push_heap(runs_.begin(), runs_.end(), goes_later);
   }
   runs_ = std::vector<Run>();
   phase_ = Phase::counting;

@@ -16,6 +16,12 @@
 
 namespace metastore::kv {
 
+/// The large records that a sort by value needs in memory until its first pass is over.
+struct SortedValues {
+  std::vector<mvcc::Record> records;
+  bool are_all = false;  ///< It needs none of those that it has named before.
+};
+
 /// 1. All slices show the store at one moment, whatever was written or compacted since.
 /// 2. So pinned() must stay pinned in the store until the listing has ended.
 /// Deviates: records that a sort treats as equal stay in key order; etcd leaves their order undefined.
@@ -31,9 +37,8 @@ class Listing {
   bool is_of_one_current_key() const { return is_by_key() && request_.revision <= 0; }
 
   /// Continues the first pass and subtracts the keys that it looks at from `keys`. Returns true once the pass is over.
-  /// A sort by value adds the large records that it takes to `sorted`, and stops if one is missing. They must stay in
-  /// memory until the pass is over.
-  bool measure(const mvcc::Store& store, std::uint64_t& keys, std::vector<mvcc::Record>& sorted);
+  /// A sort by value adds the large records that it takes to `sorted`, and stops if one is missing.
+  bool measure(const mvcc::Store& store, std::uint64_t& keys, SortedValues& sorted);
   /// These three require that the first pass is over. The size is that of all records as fields of a response.
   std::uint64_t size_bytes() const { return selected_bytes_; }
   std::uint64_t count() const { return count_; }
@@ -74,11 +79,12 @@ class Listing {
   mvcc::KeyRange rest() const { return from(next_key_); }
   bool read(const mvcc::Store& store, std::uint64_t& keys, Slice& slice, std::uint64_t& done,
             std::string& next_key) const;
-  void select(const mvcc::Store& store, std::uint64_t& keys, std::vector<mvcc::Record>& sorted);
+  void select(const mvcc::Store& store, std::uint64_t& keys, SortedValues& sorted);
   /// Adds the large records among the next `keys` keys to `sorted`. Returns how many keys they cover.
-  std::uint64_t add_large(const mvcc::Store& store, std::uint64_t keys, std::vector<mvcc::Record>& sorted) const;
+  std::uint64_t add_large(const mvcc::Store& store, std::uint64_t keys, SortedValues& sorted) const;
+  std::vector<mvcc::Record> records_of_runs() const;
   /// Makes a run of the first ones of `records`, as far as the limit lets them through.
-  void add_run(const std::vector<mvcc::Record>& records);
+  void add_run(std::vector<mvcc::Record> records);
   void end_selection(bool counts_on);
   void sort(std::uint64_t& keys);
   void count(const mvcc::Store& store, std::uint64_t& keys);

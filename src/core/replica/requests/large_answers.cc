@@ -93,9 +93,10 @@ void LargeAnswers::advance(Found found, const mvcc::Store& store, std::uint64_t 
   std::uint64_t left = keys;
   kv::Answer::Part part;
   const bool is_measured = answer.measure(store, left);
-  if (const std::vector<mvcc::Record> sorted = answer.take_sorted(); !is_measured && !sorted.empty()) {
+  if (const auto [sorted, are_all] = answer.take_sorted(); !is_measured && !sorted.empty()) {
     const Limit limit = memory_.exceeded(Use::reads, store.values().lent_bytes(), &Limits::held_values_bytes_max);
     if (limit != nullptr && mvcc::is_any_missing(sorted)) return refuse_at(limit, found, effects);
+    if (are_all) holds_.release(sending.holder());
     holds_.hold(sending.holder(), store.values(), sorted);
   }
   if (is_measured && granted_bytes > 0) {

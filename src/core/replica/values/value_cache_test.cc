@@ -233,6 +233,23 @@ TEST_CASE("a sort that would hold too many values is refused") {
   CHECK(member.values().lent_bytes() == 0);
 }
 
+TEST_CASE("a sort with a small limit holds only the values that can still win") {
+  Config config = tight();
+  config.limits.held_values_bytes_max = 4'000;
+  config.limits.range_keys_a_step = 2;
+  Spilled member(config);
+  for (const auto order : {etcdserverpb::RangeRequest::ASCEND, etcdserverpb::RangeRequest::DESCEND}) {
+    etcdserverpb::RangeRequest first;
+    REQUIRE(first.ParseFromString(std::string(Spilled::all_by_value().view())));
+    first.set_sort_order(order);
+    first.set_limit(1);
+    member.ask(order, kv::Method::range, encoded(first));
+  }
+  CHECK(member.got(etcdserverpb::RangeRequest::ASCEND) == value_of(9));
+  CHECK(member.got(etcdserverpb::RangeRequest::DESCEND) == value_of(0));
+  CHECK(member.values().lent_bytes() == 0);
+}
+
 TEST_CASE_FIXTURE(Spilled, "values come back into memory when a compaction has made room") {
   etcdserverpb::DeleteRangeRequest erase;
   erase.set_key(key_of(2));
