@@ -98,7 +98,8 @@ StorageStatus Rows::copy_pieces(BytesView key, std::span<char> message, PieceRea
 }
 
 StorageResult<bool> Rows::try_copy_pieces(BytesView key, std::span<char> message, PieceReader& reader) {
-  // Only a short last piece tells pieces from the parts of a whole row, whose last one always has another size.
+  // A whole row may have parts under the same keys. They can be told from pieces only by the size of the last one.
+  // So if the last piece is full, the caller must look at the head.
   const int code = message.size() % item_bytes_max == 0 ? MDB_NOTFOUND : find_pieces(key, message.size());
   if (code == MDB_NOTFOUND || code == MDB_BAD_VALSIZE) return false;
   if (code != 0) return failed("read", path_, code);

@@ -17,8 +17,6 @@ namespace metastore {
 
 class Rereads {
  public:
-  static constexpr std::size_t remembered_max = 4'096;
-
   /// Returns whether the value was fetched a short while ago, too.
   bool note(mvcc::RevisionPair revision) {
     if (!known_.insert(revision).second) return true;
@@ -31,6 +29,8 @@ class Rereads {
   }
 
  private:
+  static constexpr std::size_t remembered_max = 4'096;
+
   void on_loaded() { known_.insert(order_.begin(), order_.end()); }
 
   std::deque<mvcc::RevisionPair> order_;

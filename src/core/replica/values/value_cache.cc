@@ -10,6 +10,8 @@ namespace metastore {
 namespace {
 
 constexpr mvcc::Holder warming_holder{mvcc::Holder::Kind::warming};
+/// It bounds the work of dropping all of them in one step.
+constexpr std::size_t favorites_max = 4'096;
 
 }  // namespace
 
@@ -41,8 +43,8 @@ void ValueCache::on_read_by_key(mvcc::Holder holder) {
   const mvcc::Record record = held.size() == 1 ? values().follow(held.front()) : mvcc::Record();
   if (!record || record.size() > favorite_bytes_max() || !rereads_.note(held.front())) return;
   // If more values are read in turn than fit, each would displace the next one. So few may displace any.
-  const bool fits = values().favorite_bytes() + record.size() <= favorite_bytes_max() &&
-                    values().favorites() < Rereads::remembered_max;
+  const bool fits =
+      values().favorite_bytes() + record.size() <= favorite_bytes_max() && values().favorites() < favorites_max;
   if (fits || Prng(holder.id, "favorite").chance(1, 8)) values().favor(record);
 }
 
@@ -74,7 +76,7 @@ void ValueCache::warm() {
 void ValueCache::run(Effects& effects) {
   warm();
   state_.holds.give_back(values());
-  while (values().favorite_bytes() > favorite_bytes_max() || values().favorites() > Rereads::remembered_max)
+  while (values().favorite_bytes() > favorite_bytes_max() || values().favorites() > favorites_max)
     values().drop_favorite();
   for (std::uint64_t left = state_.config.limits.compact_records_a_step; left > 0 && must_drop(); --left)
     values().drop_oldest();
