@@ -85,6 +85,16 @@ class Tls(unittest.TestCase):
         with socket.create_connection((HOST, int(member.encrypted.rsplit(":", 1)[1])), timeout=10) as plain:
             self.assertIn("Client sent an HTTP request to an HTTPS server", self.ask(plain))
 
+    def test_a_certificate_of_another_authority_with_the_same_name_is_refused(self):
+        forger = Authority(self.enterContext(temporary_directory(prefix="metastore-tls-")))
+        forger.issue("forged")
+        for ending in (".pem", ".key"):
+            shutil.copy(forger.path("forged" + ending), self.ca.directory)
+        member = self.serve(f"--trusted-ca-file={self.ca.path('ca.pem')}")
+        self.assertTrue(self.put(member, "client"))
+        self.assertFalse(self.put(member, "forged"))
+        self.assertIn("certificate signed by unknown authority", member.log())
+
     def test_each_flag_about_clients_counts(self):
         self.ca.issue("revoked")
         self.ca.revoke("revoked")

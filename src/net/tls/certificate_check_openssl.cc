@@ -131,17 +131,22 @@ class ChainSearch {
     for (int i = 0; i < sk_X509_num(trusted.get()); ++i) {
       const Chain chain = extended(start, sk_X509_value(trusted.get(), i));
       if (chain.empty()) continue;
+      // This checks the signature too, which is the most costly part.
       Verdict refusal = judge_chain(chain, rules_);
       if (!refusal) return true;
-      if (!first_refusal_) first_refusal_ = std::move(refusal);
+      if (!first_refusal_ && has_signed(*chain.back(), *start.back())) first_refusal_ = std::move(refusal);
     }
     return std::any_of(presented_.begin() + 1, presented_.end(), [&](X509* issuer) {
       const Chain chain = extended(start, issuer);
-      return !chain.empty() && finds_valid_chain(chain);
+      return !chain.empty() && has_signed(*issuer, *start.back()) && finds_valid_chain(chain);
     });
   }
 
-  /// Empty unless `issuer` has signed the last certificate, and is new to the chain.
+  static bool has_signed(const X509& issuer, X509& certificate) {
+    return X509_verify(&certificate, X509_get0_pubkey(&issuer)) == 1;
+  }
+
+  /// Empty unless the last certificate names `issuer`, and that is new to the chain.
   Chain extended(Chain chain, X509* issuer) {
     const X509_NAME* name = X509_get_subject_name(issuer);
     if (!is_same_name(name, X509_get_issuer_name(chain.back())) || ++candidates_ > candidates_max) return {};
@@ -150,7 +155,7 @@ class ChainSearch {
       return is_same_name(name, X509_get_subject_name(other)) && names_text(*other) == names_text(*issuer) &&
              X509_PUBKEY_eq(X509_get_X509_PUBKEY(other), X509_get_X509_PUBKEY(issuer)) == 1;
     });
-    if (is_repeated || X509_verify(chain.back(), X509_get0_pubkey(issuer)) != 1) return {};
+    if (is_repeated) return {};
     chain.push_back(issuer);
     return chain;
   }
