@@ -46,7 +46,7 @@ StorageResult<BaseReader::Slice> BaseReader::next(port::Engine& engine, std::siz
     append_row(slice.rows, Table::records, key, value);
     return Done{};
   });
-  const StorageResult<bool> is_over = records_->read_some(engine, bytes, false, take);
+  const StorageResult<bool> is_over = records_->read_some(engine, bytes, backup::RetainedRows::Values::whole, take);
   if (!is_over) return is_over.error();
   slice.is_last = is_over.value();
   return slice;

@@ -32,25 +32,46 @@ std::uint64_t BoltWriter::write(std::size_t level, std::size_t count) {
   const std::span<const Element> elements(node.elements.data(), count);
   std::size_t data_bytes = 0;
   for (const Element& element : elements) data_bytes += element.key_size + element.value_size;
-  const std::size_t pages = pages_for(bolt::header_bytes + count * bolt::element_bytes + data_bytes);
+  const std::size_t used = bolt::header_bytes + count * bolt::element_bytes + data_bytes;
+  const std::size_t pages = pages_for(used);
   if (!is_counting_) {
     const bool is_leaf = level == 0;
     bolt::append_header(pages_, {next_page_, is_leaf ? bolt::Kind::leaf : bolt::Kind::branch, count, pages - 1});
+    const std::size_t data_at = pages_.size() + count * bolt::element_bytes;
     std::size_t position = count * bolt::element_bytes;
+    std::size_t present_bytes = 0;
     for (const Element& element : elements) {
-      if (is_leaf) bolt::append_number(pages_, element.word, 4);
-      bolt::append_number(pages_, position, 4);
-      bolt::append_number(pages_, element.key_size, 4);
-      bolt::append_number(pages_, is_leaf ? element.value_size : element.word, is_leaf ? 4 : 8);
+      const auto pair = [](std::uint64_t low, std::uint64_t high) { return low | high << 32; };
+      bolt::append_number(pages_, is_leaf ? pair(element.word, position) : pair(position, element.key_size), 8);
+      bolt::append_number(pages_, is_leaf ? pair(element.key_size, element.value_size) : element.word, 8);
       position = position + element.key_size + element.value_size - bolt::element_bytes;
+      present_bytes += element.key_size + (element.gap ? 0 : element.value_size);
+      if (element.gap) gaps_.push_back({data_at + present_bytes, *element.gap});
     }
-    pages_.append(node.data, 0, data_bytes);
-    pages_.resize(pages_for(pages_.size()) * page_bytes);
+    pages_.append(node.data, 0, present_bytes).append(pages * page_bytes - used, '\0');
+    node.data.erase(0, present_bytes);
   }
   node.elements.erase(node.elements.begin(), node.elements.begin() + static_cast<std::ptrdiff_t>(count));
-  node.data.erase(0, data_bytes);
   node.data_bytes -= data_bytes;
   return std::exchange(next_page_, next_page_ + pages);
+}
+
+BoltWriter::Pages BoltWriter::take_pages() {
+  std::size_t size = pages_.size();
+  for (const Gap& gap : gaps_) size += gap.value.digest.size;
+  Pages pages;
+  pages.bytes = Bytes::build(size, [&](char* out) {
+    std::size_t copied = 0;
+    for (const Gap& gap : gaps_) {
+      out = copy_bytes(out, BytesView(pages_).substr(copied, gap.at - copied));
+      pages.gaps.push_back({gap.value, std::exchange(out, out + gap.value.digest.size)});
+      copied = gap.at;
+    }
+    copy_bytes(out, BytesView(pages_).substr(copied));
+  });
+  pages_.clear();
+  gaps_.clear();
+  return pages;
 }
 
 void BoltWriter::write_child(std::size_t level, std::size_t count) {

@@ -7,12 +7,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "backup/bolt_format.h"
 #include "core/base/bytes.h"
+#include "core/host/port/engine.h"
 
 namespace metastore::backup {
 
@@ -22,16 +24,19 @@ class BoltWriter {
 
   /// Adds a row to the current bucket. Requires: keys rise within a bucket.
   void add(BytesView key, BytesView value) { add(0, key, value, {key.size(), value.size()}); }
-  /// The same without the value.   Requires: count_only().
-  void count(BytesView key, std::size_t value_size) { add(0, key, {}, {key.size(), value_size}); }
+  /// The same for a value that is still on disk. Its pages leave a gap for it.
+  void add(BytesView key, const mvcc::Wanted& value) { add(0, key, {}, {key.size(), value.digest.size, 0, value}); }
   /// Makes a bucket of the rows since the last call. Buckets may come in any order.
   void end_bucket(std::string name) { roots_.emplace(std::move(name), end_tree()); }
   /// Ends the file. Returns the pages that stand before all those of take_pages().
   std::string finish();
 
+  struct Pages {
+    Bytes bytes;
+    std::vector<port::RecordRead> gaps;  ///< They must be filled before `bytes` are used.
+  };
   /// The pages that were completed since the last call.
-  std::string take_pages() { return std::exchange(pages_, {}); }
-  void reserve(std::size_t bytes) { pages_.reserve(bytes); }
+  Pages take_pages();
   /// From now on, pages are counted but not made.
   void count_only() { is_counting_ = true; }
   std::uint64_t file_bytes() const { return next_page_ * page_bytes; }
@@ -41,11 +46,16 @@ class BoltWriter {
     std::size_t key_size = 0;
     std::size_t value_size = 0;
     std::uint64_t word = 0;  ///< In a leaf its flags, in a branch the child's page.
+    std::optional<mvcc::Wanted> gap = {};
   };
   struct Node {
     std::vector<Element> elements;
     std::size_t data_bytes = 0;
-    std::string data;  ///< Their keys and values, unless pages are only counted.
+    std::string data;  ///< Their keys and values without the gaps, unless pages are only counted.
+  };
+  struct Gap {
+    std::size_t at;  ///< In `pages_`.
+    mvcc::Wanted value;
   };
   static constexpr std::uint64_t freelist_page = bolt::meta_pages;
 
@@ -60,7 +70,8 @@ class BoltWriter {
   std::vector<Node> levels_ = {Node()};  ///< The leaf comes first.
   std::map<std::string, std::uint64_t> roots_;
   std::uint64_t next_page_ = freelist_page + 1;
-  std::string pages_;
+  std::string pages_;  ///< Without their gaps.
+  std::vector<Gap> gaps_;
   bool is_counting_ = false;
 };
 

@@ -34,8 +34,9 @@ void Exporter::Call::done() {
     if (owner.scrub_ != nullptr) owner.scrub_->add_finding(slice.error());
     return owner.inbox_.post(BackupFailed{id, Bytes::copy_of(slice.error().cause)});
   }
-  const SnapshotWriter::Slice read = std::move(slice).value();
-  owner.inbox_.post(BackupRead{id, Bytes::copy_of(read.pages), read.remaining_bytes, Bytes::copy_of(read.digest)});
+  // From here on, only the loop's thread has the pages.
+  SnapshotWriter::Slice read = std::move(slice).value();
+  owner.inbox_.post(BackupRead{id, std::move(read.pages), read.remaining_bytes, Bytes::copy_of(read.digest)});
 }
 
 }  // namespace metastore::backup

@@ -38,7 +38,7 @@ struct MemoryDisk {
     SnapshotWriter writer;
     for (std::string file;;) {
       const SnapshotWriter::Slice slice = writer.next(*engines.open().value(), slice_bytes).value();
-      file += slice.pages;
+      file += slice.pages.view();
       if (!slice.digest.empty()) return file + slice.digest;
     }
   }

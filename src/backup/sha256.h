@@ -22,7 +22,7 @@ class Sha256 {
   Sha256& operator=(const Sha256&) = delete;
 
   void add(BytesView bytes);
-  /// No call may follow.
+  /// Then it begins anew.
   std::string finish();
 
  private:

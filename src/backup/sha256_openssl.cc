@@ -17,6 +17,8 @@ void Sha256::add(BytesView bytes) { ASSERT(::EVP_DigestUpdate(context_, bytes.da
 std::string Sha256::finish() {
   std::string digest(digest_bytes, '\0');
   ASSERT(::EVP_DigestFinal_ex(context_, reinterpret_cast<unsigned char*>(digest.data()), nullptr) == 1);
+  // Without a type, OpenSSL does not look the algorithm up again.
+  ASSERT(::EVP_DigestInit_ex(context_, nullptr, nullptr) == 1);
   return digest;
 }
 

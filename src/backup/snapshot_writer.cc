@@ -14,6 +14,7 @@
 #include "core/replica/stored/conf_change.h"
 #include "core/replica/stored/image_reader.h"
 #include "storage/each_row.h"
+#include "storage/fetcher.h"
 #include "storage/progress_meter.h"
 #include "storage/schema.h"
 
@@ -104,8 +105,8 @@ StorageStatus write_rows(const OfflineState& state, const Buckets& more, bool is
   // The first pages are known only at the end.
   std::uint64_t offset = writer.file_bytes();
   const auto write_pages = [&] {
-    const std::string pages = writer.take_pages();
-    const BytesView part = pages;
+    const Bytes pages = writer.take_pages().bytes;
+    const BytesView part = pages.view();
     return file.write_at(std::exchange(offset, offset + pages.size()), {&part, 1});
   };
   add_buckets(writer, all);
@@ -182,8 +183,7 @@ void SnapshotWriter::add_record(mvcc::RevisionPair revision, BytesView value) {
   BoltWriter& writer = counter_ ? *counter_ : writer_;
   add_bump(writer, bump_, std::exchange(last_added_, revision.main), revision.main);
   encoded_bytes_ += mvcc::Record::place_bytes + (row->digest ? row->digest->size : row->message.size());
-  // Only the counter gets outlines.
-  if (row->digest) return writer.count(mvcc::EtcdKey(revision, false).view(), row->digest->size);
+  if (row->digest) return writer.add(mvcc::EtcdKey(revision, false).view(), mvcc::Wanted{revision, *row->digest});
   add_change(writer, revision, row->is_tombstone, row->message);
 }
 
@@ -195,8 +195,8 @@ StorageResult<SnapshotWriter::Slice> SnapshotWriter::next(port::Engine& engine, 
     add_record(*decode_revision(key), value);
     return Done{};
   });
-  if (!counter_) writer_.reserve(bytes + bytes / 4);
-  const StorageResult<bool> read = records_->read_some(engine, bytes, counter_.has_value(), take);
+  const auto values = counter_ ? RetainedRows::Values::unread : RetainedRows::Values::fetched;
+  const StorageResult<bool> read = records_->read_some(engine, bytes, values, take);
   if (!read) return read.error();
   const bool is_pass_over = read.value();
   const bool is_last = is_pass_over && !counter_.has_value();
@@ -212,7 +212,7 @@ StorageResult<SnapshotWriter::Slice> SnapshotWriter::next(port::Engine& engine, 
     if (expected_ && encoded_bytes_ < expected_->encoded_bytes)
       return port::damage_error(engine.name() + " is damaged: it lacks a record that the member has in memory");
     counter_->end_bucket(buckets::key);
-    slice.pages = counter_->finish();
+    slice.pages = Bytes::copy_of(counter_->finish());
     remaining_bytes_ = counter_->file_bytes();
     counter_.reset();
   } else {
@@ -220,12 +220,14 @@ StorageResult<SnapshotWriter::Slice> SnapshotWriter::next(port::Engine& engine, 
       writer_.end_bucket(buckets::key);
       writer_.finish();
     }
-    slice.pages = writer_.take_pages();
+    BoltWriter::Pages pages = writer_.take_pages();
+    if (const StorageStatus status = storage::fetch_scanned(engine, pages.gaps); !status) return status.error();
+    slice.pages = std::move(pages.bytes);
   }
   // Both passes must see the same rows.
   ASSERT(is_last ? slice.pages.size() == remaining_bytes_ : slice.pages.size() < remaining_bytes_);
   slice.remaining_bytes = remaining_bytes_ -= slice.pages.size();
-  hash_.add(slice.pages);
+  hash_.add(slice.pages.view());
   if (is_last) slice.digest = hash_.finish();
   return slice;
 }

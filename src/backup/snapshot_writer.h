@@ -1,7 +1,7 @@
 // Turns the rows of an engine into etcd's snapshot file, slice by slice, while checkpoints go on. The first call copies
 // the small tables and fixes the revision. The records are read twice: for the size of the file, which stands in its
 // first page, and for the pages. So none of them may be erased until the last call. Only the last pass reads large
-// values.
+// values, and it reads them into their places in the pages.
 #ifndef METASTORE_BACKUP_SNAPSHOT_WRITER_H_
 #define METASTORE_BACKUP_SNAPSHOT_WRITER_H_
 
@@ -33,7 +33,7 @@ port::StorageStatus write_snapshot(const OfflineState& state, port::File& file, 
 class SnapshotWriter {
  public:
   struct Slice {
-    std::string pages;                  ///< The next part of the file; may be empty.
+    Bytes pages;                        ///< The next part of the file; may be empty.
     std::uint64_t remaining_bytes = 0;  ///< Of the pages after these.
     std::string digest;                 ///< The hash of all pages, in the last slice only.
   };

@@ -1,5 +1,6 @@
 #include "storage/fetcher.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -20,6 +21,15 @@ port::StorageStatus fetch_checked(port::RecordSource& source, std::span<port::Re
                               ": the hash of its value does not match");
   }
   return Done{};
+}
+
+port::StorageStatus fetch_scanned(port::Engine& engine, std::span<port::RecordRead> reads) {
+  if (reads.empty()) return Done{};
+  if (const port::StorageStatus status = fetch_checked(engine, reads, port::Engine::Lane::scan); !status) return status;
+  const auto lost = std::ranges::find(reads, false, &port::RecordRead::is_found);
+  if (lost == reads.end()) return Done{};
+  return port::damage_error(engine.name() + " is damaged: " +
+                            describe_row(Table::records, NumberKey(lost->record.revision).view()) + " is missing");
 }
 
 Fetcher::Fetcher(port::RecordSource& source, port::Worker& light, port::Worker& bulk, port::Inbox& inbox,

@@ -18,6 +18,8 @@ namespace metastore::storage {
 /// Reads the messages, and checks the hashes of those that it finds. Checksums alone would pass an outdated page.
 port::StorageStatus fetch_checked(port::RecordSource& source, std::span<port::RecordRead> reads,
                                   port::RecordSource::Lane lane);
+/// The same in Lane::scan, for outlines that the engine has passed. So a record that it lacks is damage.
+port::StorageStatus fetch_scanned(port::Engine& engine, std::span<port::RecordRead> reads);
 
 /// Must outlive the last jobs of all workers: destroy them first.
 class Fetcher final : public port::FetchExecutor {
@@ -28,6 +30,7 @@ class Fetcher final : public port::FetchExecutor {
   void add_bulk_lane(port::Worker& worker) { add_lane(bulk_, worker); }
 
   void fetch(std::vector<mvcc::Fetch> fetches) override;
+  bool is_busy() const { return light_.idle.size() + bulk_.idle.size() < lanes_.size(); }
 
  private:
   struct Lane;

@@ -127,7 +127,9 @@ class EngineSim final : public port::Engine {
   StorageStatus fetch(std::span<port::RecordRead> reads, Lane lane) override {
     if (const StorageStatus status = storage::fetch_rows(tables_[Table::records], reads); !status) return status;
     const auto read = std::ranges::find_if(reads, &port::RecordRead::is_found);
-    if (read == reads.end() || !files_.breaks_read(lane == Lane::bulk ? "bulk fetch" : "light fetch")) return Done{};
+    // The damage that a scan finds comes from read().
+    if (read == reads.end() || lane == Lane::scan) return Done{};
+    if (!files_.breaks_read(lane == Lane::bulk ? "bulk fetch" : "light fetch")) return Done{};
     if (files_.operations() % 2 == 0) return StorageError{"cannot read " + path_};
     // The disk returns other bytes, and reports no error.
     read->message[files_.operations() % read->record.digest.size] ^= 1;

@@ -15,6 +15,7 @@
 #include "core/base/memory.h"
 #include "core/host/port/remedy.h"
 #include "storage/disk_reserve.h"
+#include "storage/fetcher.h"
 #include "storage/lmdb/engine_check_lmdb.h"
 #include "storage/lmdb/environment_lmdb.h"
 #include "storage/lmdb/read_ahead_lmdb.h"
@@ -80,25 +81,38 @@ StorageStatus write_behind(const std::string& path) {
   return Done{};
 }
 
-/// Collects the rows of a table from a key on, until they have a given size.
+/// Collects the rows of a table from a key on, until they have a given size. Large values keep their outlines, so they
+/// are hashed only once.
 class Slice final : public port::RowVisitor {
  public:
   Slice(Table table, std::string& next_key, std::uint64_t bytes) : table_(table), next_key_(next_key), bytes_(bytes) {}
 
   StorageStatus row(BytesView key, BytesView value) override {
-    rows.put(table_, key, value);
+    rows_.put(table_, key, value);
     next_key_.assign(key) += '\0';
+    if (const std::optional<Outline> outline = table_ == Table::records ? decode_outline(value) : std::nullopt) {
+      const mvcc::Wanted record{*decode_revision(key), outline->digest};
+      messages_.push_back(Bytes::build(record.digest.size, [&](char* out) { reads.push_back({record, out}); }));
+      messages_bytes_ += record.digest.size;
+    }
     return Done{};
   }
   BytesView first_key() const override { return next_key_; }
-  bool wants_more() const override { return rows.size() < bytes_; }
+  bool wants_more() const override { return rows_.size() + messages_bytes_ < bytes_; }
+  bool wants_outlines() const override { return true; }
 
-  RowWriter rows;
+  /// Requires: `reads` were fetched.
+  Checkpoint take() { return {.rows = rows_.take(), .messages = std::move(messages_)}; }
+
+  std::vector<port::RecordRead> reads;
 
  private:
   const Table table_;
   std::string& next_key_;
   const std::uint64_t bytes_;
+  RowWriter rows_;
+  std::vector<Bytes> messages_;
+  std::uint64_t messages_bytes_ = 0;
 };
 
 /// Measures the records on their way to a visitor that reads all outlines. Without a visitor it only measures.
@@ -225,7 +239,15 @@ class EngineLmdb final : public port::Engine {
   }
 
   std::string name() const override { return path_; }
-  StorageStatus fetch(std::span<port::RecordRead> reads, Lane lane) override { return readers_.fetch(reads, lane); }
+  StorageStatus fetch(std::span<port::RecordRead> reads, Lane lane) override {
+    if (lane != Lane::scan) return readers_.fetch(reads, lane);
+    // The pages that a scan touches must not stay in the readers' map.
+    return in_transaction([&](const Opened& file, const Transaction& transaction) {
+      for (const port::RecordRead& read : reads)
+        values_ahead_.follow(file, transaction, NumberKey(read.record.revision).view());
+      return fetch_records(file, transaction, reads);
+    });
+  }
 
   StorageStatus read(Table table, port::RowVisitor& visitor) override {
     // A start reads all records anyway, so unused_bytes() needs no second pass.
@@ -245,9 +267,10 @@ class EngineLmdb final : public port::Engine {
       const bool is_sliced = table == Table::records;
       Slice slice(table, is_sliced ? copy_->next_key : from_start, is_sliced ? bytes : UINT64_MAX);
       keep_copy_if(read(table, slice), port::replace_member);
+      if (copy_->status) keep_copy_if(fetch_scanned(*this, slice.reads), port::replace_member);
       if (!copy_->status) break;
       const bool is_whole = slice.wants_more();
-      write_to_copy(slice.rows);
+      write_to_copy(slice.take());
       if (!is_whole && copy_->status) return std::optional<std::string>();
     }
     StorageResult<std::string> failure = end_copy();
@@ -329,19 +352,24 @@ class EngineLmdb final : public port::Engine {
     std::uint64_t taken_bytes = 0;  ///< The space that other writers have used since the copy began.
   };
 
-  StorageStatus read_rows(Table table, port::RowVisitor& visitor) {
+  /// Calls `work(file, transaction)`, which only reads.
+  template <typename Work>
+  StorageStatus in_transaction(Work work) const {
     // The kernel would read what lies around each page.
-    const bool is_scattered = summary_.has_outlines;
-    const StorageResult<Opened> opened = open(is_scattered ? MDB_NORDAHEAD : 0);
+    const StorageResult<Opened> opened = open(MDB_RDONLY | (summary_.has_outlines ? MDB_NORDAHEAD : 0));
     if (!opened) return opened.error();
     if (const StorageStatus status = check_unchanged(opened.value()); !status) return status;
     Transaction transaction;
-    int code = transaction.begin(*opened.value().environment, MDB_RDONLY);
-    if (code == 0) code = opened.value().environment->find_pages(transaction);
-    if (code != 0) return failed("read", path_, code);
-    Summary found;
-    ReadingAhead ahead(opened.value(), transaction, table, values_ahead_, visitor);
-    return rows(opened.value(), transaction).read(table, found, summary_, is_scattered ? ahead : visitor);
+    const int code = transaction.begin(*opened.value().environment, MDB_RDONLY);
+    return code == 0 ? work(opened.value(), transaction) : failed("read", path_, code);
+  }
+
+  StorageStatus read_rows(Table table, port::RowVisitor& visitor) {
+    return in_transaction([&](const Opened& file, const Transaction& transaction) {
+      Summary found;
+      ReadingAhead ahead(file, transaction, table, values_ahead_, visitor);
+      return rows(file, transaction).read(table, found, summary_, summary_.has_outlines ? ahead : visitor);
+    });
   }
 
   StorageStatus read_and_measure(port::RowVisitor* visitor) {
@@ -421,10 +449,10 @@ class EngineLmdb final : public port::Engine {
     keep_copy_if(check_room(bytes), "make room, or delete keys and compact");
   }
 
-  void write_to_copy(RowWriter& rows) {
-    if (rows.size() == 0) return;
-    keep_copy_if_room(rows.size());
-    if (copy_->status) keep_copy_if(copy_->engine->write_unsynced({{}, rows.take()}));
+  void write_to_copy(const Checkpoint& rows) {
+    if (rows.rows.empty()) return;
+    keep_copy_if_room(rows.size_bytes());
+    if (copy_->status) keep_copy_if(copy_->engine->write_unsynced(rows));
   }
 
   /// Repeats the changes of the records that the copy has already.
@@ -436,7 +464,7 @@ class EngineLmdb final : public port::Engine {
       if (row->table != Table::records || row->key >= copy_->next_key) continue;
       row->value ? changes.put(row->table, row->key, *row->value) : changes.erase(row->table, row->key);
     }
-    write_to_copy(changes);
+    write_to_copy({.rows = changes.take()});
   }
 
   StorageResult<std::uint64_t> count_records() const {
@@ -487,7 +515,7 @@ class EngineLmdb final : public port::Engine {
     StorageResult<std::unique_ptr<Environment>> environment = Environment::open(path_, map_bytes, flags);
     if (!environment) return environment.error();
     Opened opened{.environment = std::move(environment).value()};
-    if (options_.is_read_only) {
+    if ((flags & MDB_RDONLY) != 0) {
       if (const int code = find_tables(opened); code != 0) return failed("open", path_, code);
       return opened;
     }

@@ -100,8 +100,12 @@ StorageStatus Readers::move_to(const std::shared_ptr<const Opened>& opened) {
 StorageStatus Readers::fetch(std::span<port::RecordRead> reads, port::RecordSource::Lane lane) {
   Reader& reader = readers_[static_cast<std::size_t>(lane)];
   const std::scoped_lock lock(reader.mutex);
-  const Environment& environment = *reader.view->file->environment;
-  Rows rows(environment, reader.view->transaction, reader.view->file->handles);
+  return fetch_records(*reader.view->file, reader.view->transaction, reads);
+}
+
+StorageStatus fetch_records(const Opened& file, const Transaction& transaction, std::span<port::RecordRead> reads) {
+  const Environment& environment = *file.environment;
+  Rows rows(environment, transaction, file.handles);
   PieceReader pieces(environment);
   FaultProbe probe;
   bool is_cold = false;
@@ -109,7 +113,7 @@ StorageStatus Readers::fetch(std::span<port::RecordRead> reads, port::RecordSour
     if (const StorageStatus status = find(rows, environment, reads[i], pieces); !status) return status;
     if (is_cold || !probe.has_waited()) continue;
     is_cold = true;
-    read_leaves_ahead(environment, reader.view->transaction, reads.subspan(i + 1));
+    read_leaves_ahead(environment, transaction, reads.subspan(i + 1));
   }
   return pieces.read();
 }

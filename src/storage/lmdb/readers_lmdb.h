@@ -16,6 +16,10 @@
 
 namespace metastore::storage {
 
+/// See port::RecordSource.   Requires: Environment::find_pages(), and the transaction only reads.
+port::StorageStatus fetch_records(const Opened& file, const Transaction& transaction,
+                                  std::span<port::RecordRead> reads);
+
 class Readers {
  public:
   /// Moves them to the file that has this name now.   Requires, here and below: on the thread that writes.

@@ -197,7 +197,7 @@ TEST_CASE_FIXTURE(LargeRecords, "each kind of row reports a page that cannot be 
   CHECK(rows.head(Table::records, key.view()).error().kind == port::StorageError::Kind::damage);
 }
 
-TEST_CASE_FIXTURE(LargeRecords, "a damaged value passes the start, and fails each fetch, read and erase") {
+TEST_CASE_FIXTURE(LargeRecords, "a damaged value passes the start, and fails each fetch, read, copy and erase") {
   put(1, 6);
   engine.reset();
   std::string damaged = bytes();
@@ -208,6 +208,7 @@ TEST_CASE_FIXTURE(LargeRecords, "a damaged value passes the start, and fails eac
   CHECK(fetch(*engine, 6).starts_with(path() + " is damaged: row 0000000000000006"));
   Sizes sizes(false);
   CHECK_FALSE(engine->read(Table::records, sizes));
+  CHECK(engine->defragment().value().contains("the hash of its value does not match"));
   CHECK_FALSE(engine->erase_some(erases(6, 6).view(), 1));
 }
 

@@ -43,7 +43,8 @@ struct RecordRead {
 class RecordSource {
  public:
   /// One thread may read in each lane, beside all other calls. Further bulk lanes have the numbers after `bulk`.
-  enum class Lane : std::uint8_t { light = 0, bulk = 1, last = 4 };
+  /// `scan` is for the thread that writes, while it goes through all records in their order.
+  enum class Lane : std::uint8_t { light = 0, bulk = 1, last = 4, scan = 5 };
   static constexpr auto bulk_lanes_max = static_cast<std::size_t>(Lane::last);
 
   virtual ~RecordSource() = default;
