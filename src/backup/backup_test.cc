@@ -14,10 +14,12 @@
 #include "backup/status_text.h"
 #include "backup/v2_keys.h"
 #include "core/base/crc32c.h"
+#include "core/base/prng.h"
 #include "core/kv/command.h"
 #include "core/kv/fields.h"
 #include "core/kv/message.h"
 #include "core/replica/replica.h"
+#include "core/replica/stored/image_reader.h"
 #include "storage/each_row.h"
 
 namespace metastore::backup {
@@ -274,6 +276,9 @@ TEST_CASE("a file that is cut, has a flipped byte or lacks a page is refused") {
     flipped[at] ^= 1;
     REQUIRE(!load_bytes(flipped));
     REQUIRE(!load_bytes(whole.substr(0, at)));
+    MemoryDisk disk;
+    REQUIRE(!disk.restore_file(flipped, HashCheck::required, 0));
+    REQUIRE(disk.files.contents.empty());
   }
   // Without the hash, the structure shows it. The pages of the keys are the last.
   for (std::size_t pages = 1; pages <= 6; ++pages) {
@@ -281,6 +286,80 @@ TEST_CASE("a file that is cut, has a flipped byte or lacks a page is refused") {
     holed.replace(holed.size() - pages * BoltWriter::page_bytes, BoltWriter::page_bytes, BoltWriter::page_bytes, '\0');
     CHECK(!load_bytes(holed, HashCheck::skipped));
   }
+}
+
+TEST_CASE("a wrong hash is the error, also where the damage shows in the rows") {
+  Rig rig;
+  rig.write_on();
+  std::string bytes = rig.disk.snapshot(1'000'000);
+  bytes[bytes.find("k3") - 1] ^= 0x40;
+  const std::string expected = "file is damaged: its SHA-256 hash does not match its contents";
+  CHECK(load_bytes(bytes, HashCheck::skipped).error().message().contains("of the bucket 'key'"));
+  CHECK(load_bytes(bytes).error().message() == expected);
+  storage::MemoryFiles files;
+  files.contents["file"] = bytes;
+  const auto file = files.open("file", port::OpenMode::read);
+  CHECK(status_of(open_snapshot(*file.value(), "file", HashCheck::required, nullptr).value()).error().message() ==
+        expected);
+}
+
+/// A database with the whole history of random changes, and a compaction that has not removed any of them yet.
+std::string random_database(Prng& prng) {
+  mvcc::Store store;
+  Rows changes;
+  for (std::uint64_t left = prng.below(40); left > 0; --left) {
+    mvcc::Transaction transaction(store);
+    for (std::uint64_t operations = 1 + prng.below(3); operations > 0; --operations) {
+      const std::string key = "k" + std::to_string(prng.below(6));
+      const std::string value(prng.chance(1, 3) ? prng.below(9'000) : 1, 'v');
+      if (prng.chance(1, 3)) {
+        transaction.delete_range({key, ""});
+      } else {
+        transaction.put(key, value, LeaseId(prng.between(0, 3)));
+      }
+    }
+    transaction.commit();
+  }
+  for (const auto& [revision, record] : records_by_revision(store, mvcc::never_compacted))
+    changes.emplace(mvcc::EtcdKey(revision, record.tombstone()).view(), record.encoded());
+  Rows meta;
+  if (prng.chance(3, 4))
+    meta[etcd_keys::scheduled_compaction] = change(prng.between(1, store.current_revision().value()), "").first;
+  const Bytes lease = kv::build_message([](auto& out) {
+    out.varint(proto::Lease::ID, 1);
+    out.varint(proto::Lease::TTL, 60);
+  });
+  const Rows leases = {{std::string(NumberKey(1).view()), std::string(lease.view())}};
+  return bolt_file({{"key", changes}, {"meta", meta}, {"lease", leases}});
+}
+
+TEST_CASE("a restore without a store writes the same rows as one with a store") {
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+    CAPTURE(seed);
+    Prng prng(seed, "database");
+    const std::string bytes = random_database(prng);
+    const std::uint64_t bump = seed % 3 == 0 ? 1'000 : 0;
+    const Database loaded = load_bytes(bytes, HashCheck::skipped, bump).value();
+    MemoryDisk expected;
+    REQUIRE(expected.restore(loaded.state).ok());
+    MemoryDisk disk;
+    REQUIRE(disk.restore_file(bytes, HashCheck::skipped, bump).value() == loaded.live_keys());
+    REQUIRE(disk.engines.tables == expected.engines.tables);
+    // Large values leave gaps in the pages, which end anywhere in a slice.
+    const std::string snapshot = disk.snapshot(1 + prng.below(20'000));
+    REQUIRE(snapshot == disk.snapshot(1'000'000));
+    REQUIRE(load_bytes(snapshot).value().state.store().hash() == loaded.state.store().hash());
+  }
+}
+
+TEST_CASE("a file that changes during a restore gives no member") {
+  Rig rig;
+  rig.write_on();
+  MemoryDisk disk;
+  const auto flip = [](std::string& file) { file[file.rfind("vvv")] ^= 1; };
+  CHECK(disk.restore_file(rig.disk.snapshot(100), HashCheck::required, 0, flip).error().message() ==
+        "file has changed while it was read");
+  CHECK(!storage::recover(disk.files, disk.engines, {}, {}));
 }
 
 TEST_CASE("another program's bbolt file, and a history with a gap, are refused") {

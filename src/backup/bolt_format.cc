@@ -2,9 +2,6 @@
 
 #include <bit>
 
-#include "core/base/assert.h"
-#include "core/base/endian.h"
-
 namespace metastore::backup::bolt {
 namespace {
 
@@ -27,11 +24,6 @@ std::uint64_t checksum_of(BytesView page) {
 }  // namespace
 
 void append_number(std::string& out, std::uint64_t number, std::size_t size) { out += little_endian(number, size); }
-
-std::uint64_t number_at(BytesView bytes, std::size_t offset, std::size_t size) {
-  ASSERT(offset + size <= bytes.size());
-  return load_little(bytes.substr(offset, size));
-}
 
 void append_header(std::string& out, const Header& header) {
   append_number(out, header.id, 8);

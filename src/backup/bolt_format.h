@@ -15,7 +15,9 @@
 #include <optional>
 #include <string>
 
+#include "core/base/assert.h"
 #include "core/base/bytes.h"
+#include "core/base/endian.h"
 
 namespace metastore::backup::bolt {
 
@@ -47,7 +49,10 @@ struct Meta {
 
 void append_number(std::string& out, std::uint64_t number, std::size_t size);
 /// Requires: `bytes` has `size` bytes at `offset`.
-std::uint64_t number_at(BytesView bytes, std::size_t offset, std::size_t size);
+inline std::uint64_t number_at(BytesView bytes, std::size_t offset, std::size_t size) {
+  ASSERT(offset + size <= bytes.size());
+  return load_little({bytes.data() + offset, size});
+}
 
 void append_header(std::string& out, const Header& header);
 /// Requires: at least header_bytes.

@@ -1,5 +1,6 @@
 #include "backup/bolt_reader.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -15,6 +16,7 @@ namespace {
 
 /// A branch has at least two children, so no file is large enough for a deeper tree.
 constexpr std::size_t depth_max = 64;
+constexpr std::uint64_t read_ahead_bytes = 65'536;
 
 StorageResult<bolt::Meta> read_meta(port::File& file, const std::string& name, std::uint64_t offset) {
   std::string page(bolt::meta_bytes, '\0');
@@ -73,6 +75,17 @@ StorageError BoltReader::damaged(std::string_view what) const {
   return StorageError{name_ + " is damaged: " + std::string(what)};
 }
 
+void BoltReader::expect_hash(std::uint64_t bytes, port::Logger* progress) {
+  hash_ = std::make_unique<FileHash>(*file_, bytes, progress);
+}
+
+StorageStatus BoltReader::conclude(StorageStatus status) {
+  if (hash_ == nullptr) return status;
+  const StorageResult<bool> matches = std::exchange(hash_, nullptr)->matches();
+  if (!matches) return matches.error();
+  return matches.value() ? status : damaged("its SHA-256 hash does not match its contents");
+}
+
 StorageStatus BoltReader::read(std::string_view bucket, port::RowVisitor& visitor) {
   const auto found = buckets_.find(bucket);
   if (found == buckets_.end()) return Done{};
@@ -84,31 +97,50 @@ StorageStatus BoltReader::read(std::string_view bucket, port::RowVisitor& visito
   return read_node(value.substr(bolt::bucket_bytes), found->second.second + bolt::bucket_bytes, 0, walk);
 }
 
-StorageStatus BoltReader::append_pages(std::uint64_t first, std::uint64_t count, std::string& node) {
+StorageStatus BoltReader::claim(std::uint64_t first, std::uint64_t count) {
   for (std::uint64_t page = first; page - first < count; ++page) {
     if (page < bolt::meta_pages || page >= meta_.pages) return damaged("it has no page " + std::to_string(page));
     if (was_read_[page]) return damaged("page " + std::to_string(page) + " is used twice");
     was_read_[page] = true;
   }
-  const std::size_t begin = node.size();
-  node.resize(begin + count * meta_.page_bytes);
-  const StorageResult<std::size_t> got = file_->read_at(first * meta_.page_bytes, std::span(node).subspan(begin));
-  if (!got) return got.error();
-  if (begin + got.value() < node.size()) return damaged("it became shorter while it was read");
   progress_.advance(count);
   return Done{};
 }
 
+StorageResult<BytesView> BoltReader::pages_at(std::uint64_t first, std::uint64_t count) {
+  if (first < window_begin_ || first + count > window_end_) {
+    // Where leaves follow each other, one system call reads many.
+    const std::uint64_t ahead = first == leaf_end_ ? read_ahead_bytes / meta_.page_bytes : 0;
+    const std::uint64_t end = std::min(first + count + ahead, meta_.pages);
+    const std::size_t size = (end - first) * meta_.page_bytes;
+    window_.resize(std::max(window_.size(), size));
+    window_begin_ = window_end_ = first;
+    const StorageResult<std::size_t> got = file_->read_at(first * meta_.page_bytes, {window_.data(), size});
+    if (!got) return got.error();
+    if (got.value() < size) return damaged("it became shorter while it was read");
+    window_end_ = end;
+  }
+  return BytesView(window_).substr((first - window_begin_) * meta_.page_bytes, count * meta_.page_bytes);
+}
+
 StorageStatus BoltReader::read_page(std::uint64_t page, std::size_t depth, Walk& walk) {
   if (depth > depth_max) return damaged("a tree is too deep");
-  std::string node;
-  if (const StorageStatus status = append_pages(page, 1, node); !status) return status;
-  const bolt::Header header = bolt::decode_header(node);
+  if (const StorageStatus status = claim(page, 1); !status) return status;
+  const StorageResult<BytesView> first = pages_at(page, 1);
+  if (!first) return first.error();
+  const bolt::Header header = bolt::decode_header(first.value());
   if (header.id != page) return damaged("page " + std::to_string(page) + " is missing");
-  if (const StorageStatus status = header.overflow > 0 ? append_pages(page + 1, header.overflow, node) : Done{};
-      !status)
+  if (const StorageStatus status = claim(page + 1, header.overflow); !status) return status;
+  const StorageResult<BytesView> node = pages_at(page, 1 + header.overflow);
+  if (!node) return node.error();
+  const std::uint64_t offset = page * meta_.page_bytes;
+  // The children of a branch take the window. The hash does not follow it, because it may lie far behind them.
+  if (bolt::decode_header(node.value()).kind != bolt::Kind::leaf)
+    return read_node(std::string(node.value()), offset, depth, walk);
+  leaf_end_ = page + 1 + header.overflow;
+  if (const StorageStatus status = hash_ != nullptr ? hash_->follow(offset, node.value()) : Done{}; !status)
     return status;
-  return read_node(node, page * meta_.page_bytes, depth, walk);
+  return read_node(node.value(), offset, depth, walk);
 }
 
 StorageStatus BoltReader::read_node(BytesView node, std::uint64_t offset, std::size_t depth, Walk& walk) {

@@ -1,6 +1,7 @@
 #include "backup/etcd_database.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -25,7 +26,8 @@ namespace {
 /// Each take_ function gets the rows of one bucket, and returns whether the row is valid.
 class Loader {
  public:
-  Loader(Database& database, const BoltReader& reader, FileValues& values)
+  /// Without `values`, it only surveys the changes.
+  Loader(Database& database, const BoltReader& reader, FileValues* values)
       : database_(database),
         reader_(reader),
         values_(values),
@@ -42,34 +44,30 @@ class Loader {
     if (key == etcd_keys::storage_version) database_.storage_version = value;
     if (key != etcd_keys::scheduled_compaction && key != etcd_keys::finished_compaction) return true;
     const std::optional<ChangeKey> change = decode_change(value);
-    if (change) compacted_ = std::max(compacted_, change->revision.main);
+    if (change) changes_ = ChangeDecoder(std::max(changes_.compacted(), change->revision.main));
     return change.has_value();
   }
 
-  /// Requires: the bucket meta was read.
+  /// Requires: the buckets meta and lease were read.
+  void begin_changes(bool compacts_all) {
+    if (values_ == nullptr)
+      database_.changes = std::make_unique<FileChanges>(reader_, changes_.compacted(), compacts_all);
+  }
   bool take_change(BytesView key, BytesView value) {
-    const std::optional<ChangeKey> change = decode_change(key);
+    const std::optional<ChangeDecoder::Change> change = changes_.take(key, value);
     if (!change) return false;
-    const mvcc::RevisionPair at = change->revision;
-    // The history after the compaction has no gaps.
-    const bool follows =
-        at == mvcc::RevisionPair{revision().next()} || (at.main == last_.main && at.sub == last_.sub + 1);
-    if (at.main > compacted_ && !follows) return false;
-    last_ = at;
-    // etcdutl bumps the revision with an empty row. Of several, etcd hashes only the last.
-    if (value.empty()) {
-      state_.store().restore_bump(at.main);
-      return at.main <= compacted_;
+    const mvcc::RecordFields& fields = change->fields;
+    if (change->message.empty()) {
+      // Of several bumps, etcd hashes only the last.
+      state_.store().restore_bump(fields.mod.main);
+    } else if (values_ != nullptr) {
+      if (state_.store().values().is_large(fields.value)) values_->add(fields.mod, reader_.value_offset());
+      return records_.add(fields.mod, fields.tombstone, change->message);
+    } else {
+      if (const auto replaced = database_.changes->survey(*change)) orphans_.erase(*replaced);
+      if (fields.lease != LeaseId() && !state_.lessor().exists(fields.lease)) orphans_[fields.mod] = fields.lease;
     }
-    mvcc::RecordFields fields;
-    if (!mvcc::parse(value, fields) || fields.version < 0 || fields.version > revision_max) return false;
-    if (state_.store().values().is_large(fields.value)) values_.add(at, reader_.value_offset());
-    if (!change->is_tombstone) return records_.add(at, false, value);
-    const Bytes tombstone = kv::build_message([&](auto& out) {
-      out.text(proto::KeyValue::key, fields.key);
-      out.varint(proto::KeyValue::mod_revision, at.main);
-    });
-    return records_.add(at, true, tombstone.view());
+    return true;
   }
 
   bool take_lease(BytesView key, BytesView value) {
@@ -123,21 +121,22 @@ class Loader {
     return id.has_value();
   }
 
-  /// A compaction may have removed all changes of the newest revision.
-  Revision revision() const { return std::max({Revision(1), last_.main, compacted_}); }
+  Revision revision() const { return changes_.revision(); }
 
   void finish(std::int64_t bump) {
     const Revision current(revision().value() + bump);
-    ASSERT(records_.finish(current, bump > 0 ? current : compacted_));
+    ASSERT(records_.finish(current, bump > 0 ? current : changes_.compacted()));
     auth::Accounts& accounts = state_.accounts();
     // Revision 1 means that there never were any accounts.
     const bool has_accounts = is_auth_enabled_ || !accounts.users().empty() || !accounts.roles().empty();
     accounts.restore(is_auth_enabled_, std::max<std::uint64_t>(auth_revision_, has_accounts ? 2 : 1));
     std::uint64_t missing = 0;
+    // etcd keeps a key whose lease is missing, and never deletes it.
+    const auto keep = [&](LeaseId id) { missing += state_.lessor().restore(id, lease::ttl_seconds_max, 0) ? 1 : 0; };
+    for (const auto& [at, id] : orphans_) keep(id);
     state_.store().range(mvcc::KeyRange::all(), current, [&](mvcc::Record record) {
       if (record.lease() == LeaseId()) return true;
-      // etcd keeps a key whose lease is missing, and never deletes it.
-      if (state_.lessor().restore(record.lease(), lease::ttl_seconds_max, 0)) ++missing;
+      keep(record.lease());
       state_.lessor().attach(record.lease(), record.key());
       return true;
     });
@@ -155,11 +154,11 @@ class Loader {
 
   Database& database_;
   const BoltReader& reader_;
-  FileValues& values_;
+  FileValues* const values_;
   kv::Applier& state_;
   mvcc::Restoration records_;
-  Revision compacted_ = mvcc::never_compacted;
-  mvcc::RevisionPair last_;
+  ChangeDecoder changes_{mvcc::never_compacted};
+  std::map<mvcc::RevisionPair, LeaseId> orphans_;  ///< In a survey: the current values whose leases are missing.
   bool is_auth_enabled_ = false;
   std::uint64_t auth_revision_ = 0;
 };
@@ -169,20 +168,19 @@ struct BucketLoader {
   bool (Loader::*take)(BytesView key, BytesView value);
 };
 
-}  // namespace
-
-StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump, const mvcc::Residence& residence) {
+StorageResult<Database> read_database(BoltReader reader, std::uint64_t bump, const mvcc::Residence& residence,
+                                      std::unique_ptr<FileValues> values) {
   Database database{.state = {{.applier = std::make_unique<kv::Applier>(residence)}}};
-  auto values = std::make_unique<FileValues>(reader.file(), reader.name());
-  Loader loader(database, reader, *values);
+  Loader loader(database, reader, values.get());
   const BucketLoader all[] = {
-      {buckets::meta, &Loader::take_meta},      {buckets::key, &Loader::take_change},
-      {buckets::lease, &Loader::take_lease},    {buckets::alarm, &Loader::take_alarm},
+      {buckets::meta, &Loader::take_meta},      {buckets::lease, &Loader::take_lease},
+      {buckets::key, &Loader::take_change},     {buckets::alarm, &Loader::take_alarm},
       {buckets::auth, &Loader::take_auth},      {buckets::users, &Loader::take_user},
       {buckets::roles, &Loader::take_role},     {buckets::cluster, &Loader::take_cluster},
       {buckets::members, &Loader::take_member}, {buckets::members_removed, &Loader::take_removed},
   };
   for (const BucketLoader& bucket : all) {
+    if (bucket.take == &Loader::take_change) loader.begin_changes(bump > 0);
     std::uint64_t rows = 0;
     storage::EachRow take([&](BytesView key, BytesView value) -> StorageStatus {
       ++rows;
@@ -190,12 +188,29 @@ StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump, con
       return reader.damaged("row " + std::to_string(rows) + " of the bucket '" + bucket.name +
                             "' is missing or not valid");
     });
-    if (const StorageStatus status = reader.read(bucket.name, take); !status) return status.error();
+    if (const StorageStatus status = reader.read(bucket.name, take); !status) return reader.conclude(status).error();
   }
+  if (const StorageStatus status = reader.conclude(Done{}); !status) return status.error();
   if (const std::uint64_t most = bump_max(loader.revision()); bump > most)
     return StorageError{"--bump-revision can be at most " + std::to_string(most)};
   loader.finish(static_cast<std::int64_t>(bump));
   database.state.values = std::move(values);
+  return database;
+}
+
+}  // namespace
+
+StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump, const mvcc::Residence& residence) {
+  auto values = std::make_unique<FileValues>(reader.file(), reader.name());
+  return read_database(std::move(reader), bump, residence, std::move(values));
+}
+
+StorageResult<Database> survey_snapshot(std::unique_ptr<port::File> file, const std::string& name, HashCheck check,
+                                        std::uint64_t bump, port::Logger* progress) {
+  auto reader = open_snapshot(*file, name, check, progress);
+  if (!reader) return reader.error();
+  StorageResult<Database> database = read_database(std::move(reader).value(), bump, {}, nullptr);
+  if (database) database.value().state.file = std::move(file);
   return database;
 }
 

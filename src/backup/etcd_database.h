@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "backup/bolt_reader.h"
+#include "backup/etcd_changes.h"
 #include "backup/offline_state.h"
 #include "backup/snapshot_file.h"
 
@@ -20,6 +21,10 @@ struct Database {
   OfflineState state;
   std::vector<std::string> notes = {};  ///< Sentences for the operator.
   std::string storage_version = {};     ///< Empty before etcd 3.6.
+  /// If not null, the store has its revisions but no records. Such a database can only be restored.
+  std::unique_ptr<FileChanges> changes = {};
+
+  std::uint64_t live_keys() const { return changes != nullptr ? changes->live_keys() : state.store().live_keys(); }
 };
 
 /// If `bump` is not 0, the revision is raised by it and all history is compacted. If the state has a disk, its large
@@ -28,6 +33,9 @@ port::StorageResult<Database> load_database(BoltReader reader, std::uint64_t bum
 /// Opens a snapshot and loads it. The database keeps the file, and its large values stay there.
 port::StorageResult<Database> load_snapshot(std::unique_ptr<port::File> file, const std::string& name, HashCheck check,
                                             std::uint64_t bump, port::Logger* progress);
+/// The same for a restore, with the same checks. All changes stay in the file.
+port::StorageResult<Database> survey_snapshot(std::unique_ptr<port::File> file, const std::string& name,
+                                              HashCheck check, std::uint64_t bump, port::Logger* progress);
 
 }  // namespace metastore::backup
 

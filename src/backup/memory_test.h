@@ -28,10 +28,23 @@ inline port::StorageResult<Database> load_bytes(BytesView bytes, HashCheck check
 }
 
 struct MemoryDisk {
-  port::StorageStatus restore(const OfflineState& state) {
+  port::StorageStatus restore(const OfflineState& state, const FileChanges* changes = nullptr) {
     const RestoredMember member{
         DataId(1), {MemberId(7), ClusterId(9)}, {{.id = MemberId(7), .peer_urls = {"http://p"}}}};
-    return backup::restore(state, member, files, engines, nullptr);
+    return backup::restore(state, member, files, engines, nullptr, changes);
+  }
+  /// As `snapshot restore` does it. `meanwhile` gets the file between the two passes. Returns the number of keys.
+  port::StorageResult<std::uint64_t> restore_file(BytesView bytes, HashCheck check, std::uint64_t bump,
+                                                  void (*meanwhile)(std::string&) = nullptr) {
+    storage::MemoryFiles source;
+    std::string& file = source.contents["file"] = bytes;
+    const auto database =
+        survey_snapshot(source.open("file", port::OpenMode::read).value(), "file", check, bump, nullptr);
+    if (!database) return database.error();
+    if (meanwhile != nullptr) meanwhile(file);
+    const port::StorageStatus status = restore(database.value().state, database.value().changes.get());
+    if (!status) return status.error();
+    return database.value().live_keys();
   }
 
   std::string snapshot(std::size_t slice_bytes) {

@@ -19,23 +19,17 @@ using port::StorageStatus;
 
 namespace {
 
-/// The rows of one transaction. With the engine's pages, they take four times as much memory.
-constexpr std::size_t transaction_bytes = 2 << 20;
-
 /// Writes in the order of the revisions, because the engine appends faster than it inserts.
-StorageStatus write_records(const OfflineState& state, port::Engine& engine, port::Logger* sink) {
+StorageStatus append_store(const OfflineState& state, RecordAppender& appender, port::Logger* sink) {
   const auto records = records_by_revision(state.store(), state.store().compact_revision());
-
-  storage::ProgressMeter progress(sink, "writing the data directory", records.size());
-  RowWriter rows;
+  storage::ProgressMeter progress(sink, RecordAppender::work, records.size());
   std::string buffer;
   for (const auto& [revision, record] : records) {
     const StorageResult<BytesView> message = state.message_of(record, buffer);
     if (!message) return message.error();
-    put_record(rows, record, message.value());
+    if (const StorageStatus status = appender.add(revision, record.tombstone(), message.value()); !status)
+      return status;
     progress.advance(1);
-    if (rows.size() < transaction_bytes && record != records.back().second) continue;
-    if (const StorageStatus status = engine.write_unsynced({{}, rows.take()}); !status) return status;
   }
   return Done{};
 }
@@ -59,10 +53,15 @@ StorageStatus check_storable(const kv::Applier& state) {
 }
 
 StorageStatus write_checkpoint(const OfflineState& state, const Members& members, std::string_view cluster_version,
-                               const raft::Mark& mark, port::Engines& engines, port::Logger* progress) {
+                               const raft::Mark& mark, port::Engines& engines, port::Logger* progress,
+                               const FileChanges* changes) {
   const StorageResult<std::unique_ptr<port::Engine>> engine = engines.open();
   if (!engine) return engine.error();
-  if (const StorageStatus status = write_records(state, *engine.value(), progress); !status) return status;
+  RecordAppender records(*engine.value());
+  StorageStatus appended =
+      changes != nullptr ? changes->append_to(records, progress) : append_store(state, records, progress);
+  if (appended) appended = records.flush();
+  if (!appended) return appended;
   RowWriter applied;
   put_applied(applied, mark);
   for (const Bytes& rows : {small_tables(*state.applier, members, cluster_version), applied.take()}) {
@@ -72,7 +71,7 @@ StorageStatus write_checkpoint(const OfflineState& state, const Members& members
 }
 
 StorageStatus restore(const OfflineState& state, const RestoredMember& member, port::Files& files,
-                      port::Engines& engines, port::Logger* progress) {
+                      port::Engines& engines, port::Logger* progress, const FileChanges* changes) {
   if (const StorageStatus status = check_storable(*state.applier); !status) return status;
   Members members;
   for (const Member& one : member.members) members.restore(one);
@@ -84,7 +83,7 @@ StorageStatus restore(const OfflineState& state, const RestoredMember& member, p
   if (const StorageStatus status = storage::make_member_directories(files); !status) return status;
   if (const StorageStatus status = storage::write_identity(files, {member.data_id, Incarnation().next()}); !status)
     return status;
-  if (const StorageStatus status = write_checkpoint(state, members, "", mark, engines, progress); !status)
+  if (const StorageStatus status = write_checkpoint(state, members, "", mark, engines, progress, changes); !status)
     return status;
 
   raft::LogWrite first;

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "backup/etcd_changes.h"
 #include "backup/offline_state.h"
 #include "core/host/port/engine.h"
 #include "core/host/port/executors.h"
@@ -25,17 +26,17 @@ struct RestoredMember {
 };
 
 /// Makes `state` the checkpoint at `mark`, with these members and this version in place of its own.
-/// Requires: the engine is empty. `progress` may be null, here and below.
+/// Requires: the engine is empty. `progress` may be null, here and below. `changes`: see Database.
 port::StorageStatus write_checkpoint(const OfflineState& state, const Members& members,
                                      std::string_view cluster_version, const raft::Mark& mark, port::Engines& engines,
-                                     port::Logger* progress);
+                                     port::Logger* progress, const FileChanges* changes = nullptr);
 /// Errors: the engine cannot store the state.
 port::StorageStatus check_storable(const kv::Applier& state);
 port::StorageStatus check_storable(BytesView account_name);
 
 /// Requires: the directory holds no member.
 port::StorageStatus restore(const OfflineState& state, const RestoredMember& member, port::Files& files,
-                            port::Engines& engines, port::Logger* progress);
+                            port::Engines& engines, port::Logger* progress, const FileChanges* changes = nullptr);
 
 }  // namespace metastore::backup
 

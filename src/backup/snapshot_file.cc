@@ -1,12 +1,10 @@
 #include "backup/snapshot_file.h"
 
-#include <absl/container/btree_set.h>
-
 #include <algorithm>
 #include <optional>
 
 #include "backup/etcd_schema.h"
-#include "backup/sha256.h"
+#include "backup/survivors.h"
 #include "core/base/crc32c.h"
 #include "core/kv/fields.h"
 #include "core/proto/field_numbers.h"
@@ -22,29 +20,6 @@ namespace {
 
 /// Pages are multiples of this, so the size of a file tells whether a hash follows them.
 constexpr std::uint64_t page_unit_bytes = 512;
-constexpr std::uint64_t hashed_at_once_bytes = 1 << 18;
-
-StorageResult<std::string> hash_of(port::File& file, std::uint64_t pages_bytes, port::Logger* sink) {
-  storage::ProgressMeter progress(sink, "computing the hash", pages_bytes);
-  Sha256 hash;
-  std::string bytes;
-  for (std::uint64_t offset = 0; offset < pages_bytes; offset += bytes.size()) {
-    bytes.resize(std::min(hashed_at_once_bytes, pages_bytes - offset));
-    const StorageResult<std::size_t> got = file.read_at(offset, bytes);
-    if (!got) return got.error();
-    hash.add({bytes.data(), got.value()});
-    progress.advance(bytes.size());
-  }
-  return hash.finish();
-}
-
-StorageResult<bool> hash_matches(port::File& file, std::uint64_t pages_bytes, port::Logger* sink) {
-  const StorageResult<std::string> hash = hash_of(file, pages_bytes, sink);
-  if (!hash) return hash.error();
-  std::string bytes(Sha256::digest_bytes, '\0');
-  if (const StorageResult<std::size_t> got = file.read_at(pages_bytes, bytes); !got) return got.error();
-  return bytes == hash.value();
-}
 
 }  // namespace
 
@@ -63,16 +38,14 @@ StorageResult<BoltReader> open_snapshot(port::File& file, const std::string& nam
     return StorageError{name + " does not end with a hash: it is cut short, or it was copied from a data directory " +
                         "and needs --skip-hash-check"};
   }
-  const StorageResult<bool> matches = hash_matches(file, size.value() - behind, progress);
-  if (!matches) return matches.error();
-  if (!matches.value()) return reader.value().damaged("its SHA-256 hash does not match its contents");
+  reader.value().expect_hash(size.value() - behind, progress);
   return reader;
 }
 
 StorageStatus append_hash(port::File& file, port::Logger* progress) {
   const StorageResult<std::uint64_t> size = file.size();
   if (!size) return size.error();
-  const StorageResult<std::string> hash = hash_of(file, size.value(), progress);
+  const StorageResult<std::string> hash = FileHash(file, size.value(), progress).finish();
   if (!hash) return hash.error();
   const BytesView part = hash.value();
   return file.write_at(size.value(), {&part, 1});
@@ -80,7 +53,7 @@ StorageStatus append_hash(port::File& file, port::Logger* progress) {
 
 StorageResult<SnapshotStatus> status_of(BoltReader reader) {
   SnapshotStatus status;
-  absl::btree_set<std::string> keys;
+  Survivors keys(mvcc::never_compacted);
   for (const std::string& bucket : reader.buckets()) {
     status.hash = crc32c_extend(status.hash, bucket);
     storage::EachRow count([&](BytesView key, BytesView value) -> StorageStatus {
@@ -94,21 +67,18 @@ StorageResult<SnapshotStatus> status_of(BoltReader reader) {
         status.compacted = std::max(status.compacted, decode_change(value).value_or(ChangeKey()).revision.main);
       if (bucket != buckets::key) return Done{};
       const std::optional<ChangeKey> change = decode_change(key);
-      std::string changed;
+      BytesView changed;
       if (!change || !kv::read_fields(value, kv::field(proto::KeyValue::key, changed))) {
         return reader.damaged("the change after revision " + std::to_string(status.revision.value()) + " is not valid");
       }
       status.revision = change->revision.main;
-      if (change->is_tombstone) {
-        keys.erase(changed);
-      } else {
-        keys.insert(std::move(changed));
-      }
+      keys.add(changed, change->revision, change->is_tombstone);
       return Done{};
     });
-    if (const StorageStatus read = reader.read(bucket, count); !read) return read.error();
+    if (const StorageStatus read = reader.read(bucket, count); !read) return reader.conclude(read).error();
   }
-  status.keys = keys.size();
+  if (const StorageStatus read = reader.conclude(Done{}); !read) return read.error();
+  status.keys = keys.live_keys();
   status.size_bytes = reader.size_bytes();
   return status;
 }

@@ -13,6 +13,7 @@ namespace metastore::backup {
 
 enum class HashCheck : std::uint8_t { required, if_present, skipped };
 
+/// The hash is checked while the rows are read: see BoltReader::conclude().
 /// Errors: one sentence that begins with `name`.
 port::StorageResult<BoltReader> open_snapshot(port::File& file, const std::string& name, HashCheck check,
                                               port::Logger* progress);

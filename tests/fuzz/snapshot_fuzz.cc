@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "backup/memory_test.h"
 #include "tests/fuzz/property.h"
@@ -12,7 +13,10 @@ namespace {
 
 void check(BytesView bytes, std::uint64_t bump) {
   const port::StorageResult<Database> database = load_bytes(bytes, HashCheck::skipped, bump);
+  MemoryDisk direct;
+  const port::StorageResult<std::uint64_t> keys = direct.restore_file(bytes, HashCheck::skipped, bump);
   if (!database) {
+    PROPERTY(!keys && keys.error() == database.error());
     PROPERTY(!database.error().message().contains('\n'));
     return;
   }
@@ -22,6 +26,7 @@ void check(BytesView bytes, std::uint64_t bump) {
     PROPERTY(status.error().message().starts_with("a user or role has a name"));
     return;
   }
+  PROPERTY(keys && keys.value() == state.store().live_keys() && direct.engines.tables == disk.engines.tables);
   const auto recovery = storage::recover(disk.files, disk.engines, {}, {});
   PROPERTY(recovery.ok());
   const kv::Applier& recovered = *recovery.value().recovered.image->applier;
@@ -37,9 +42,9 @@ void check_status(BytesView bytes) {
   storage::MemoryFiles files;
   files.contents.emplace("file", bytes);
   const auto file = files.open("file", port::OpenMode::read);
-  const auto reader = open_snapshot(*file.value(), "file", HashCheck::skipped, nullptr);
+  auto reader = open_snapshot(*file.value(), "file", HashCheck::skipped, nullptr);
   if (!reader) return;
-  const auto status = status_of(reader.value());
+  const auto status = status_of(std::move(reader).value());
   PROPERTY(status ? status.value().size_bytes <= bytes.size() : status.error().message().starts_with("file "));
 }
 

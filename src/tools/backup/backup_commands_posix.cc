@@ -54,13 +54,6 @@ StorageResult<std::unique_ptr<port::File>> open_source(const std::string& path) 
   return PosixFiles::open_to_read(path);
 }
 
-StorageResult<backup::Database> load(const std::string& path, backup::HashCheck check, std::uint64_t bump,
-                                     ProgressLines& progress) {
-  auto file = open_source(path);
-  if (!file) return file.error();
-  return backup::load_snapshot(std::move(file).value(), path, check, bump, &progress);
-}
-
 /// The directories to write must be missing or empty. A mount point has lost+found, and a process that has waited
 /// may have left its promise.
 StorageStatus check_empty(const server::Configuration& member) {
@@ -97,11 +90,11 @@ Printout summary_of(const backup::Database& database) {
   const kv::Applier& state = *database.state.applier;
   const std::int64_t revision = state.store().current_revision().value();
   const bool has_alarm = !state.alarms().list(kv::AlarmType::none).empty();
-  Printout summary{"Revision " + std::to_string(revision) + ", keys " + std::to_string(state.store().live_keys()) +
+  Printout summary{"Revision " + std::to_string(revision) + ", keys " + std::to_string(database.live_keys()) +
                    ", leases " + std::to_string(state.lessor().size()) + ".\n"};
   for (const std::string& note : database.notes) summary.text += note + "\n";
   if (has_alarm) summary.text += "An alarm is raised, so writes are refused until 'etcdctl alarm disarm'.\n";
-  summary.json.number("revision", revision).number("keys", state.store().live_keys());
+  summary.json.number("revision", revision).number("keys", database.live_keys());
   summary.json.number("leases", state.lessor().size()).flag("alarm", has_alarm).strings("notes", database.notes);
   summary.json.flag("authentication", state.accounts().is_enabled());
   return summary;
@@ -128,7 +121,8 @@ Printed write_member(const backup::Database& database, const cli::Arguments& fla
   if (const auto moved = files.value()->keep_log_in(configuration.wal_dir); !moved) return moved.error();
   storage::EnginesLmdb engines(*files.value(), configuration.data_dir,
                                {.file_bytes_max = configuration.member.config.limits.engine_file_bytes_max});
-  const StorageStatus status = backup::restore(database.state, restored, *files.value(), engines, &progress);
+  const StorageStatus status =
+      backup::restore(database.state, restored, *files.value(), engines, &progress, database.changes.get());
   // The usual advice is for a member that has its data.
   if (!status && status.error().kind == StorageError::Kind::other && files.value()->exists(storage::identity_path)) {
     const std::string written =
@@ -173,7 +167,9 @@ Printed run_restore(const cli::Arguments& flags, const server::Configuration& co
   if (const StorageStatus status = check_empty(configuration); !status) return status.error();
   const auto check = flags.is_on("skip-hash-check") ? backup::HashCheck::skipped : backup::HashCheck::required;
   const std::uint64_t bump = flags.is_on("mark-compacted") ? flags.number("bump-revision") : 0;
-  auto database = load(flags.operands[0], check, bump, progress);
+  auto file = open_source(flags.operands[0]);
+  if (!file) return file.error();
+  auto database = backup::survey_snapshot(std::move(file).value(), flags.operands[0], check, bump, &progress);
   if (!database) return database.error();
   if (bump > 0) {
     database.value().notes.push_back("The revision was bumped by " + std::to_string(bump) +
@@ -194,7 +190,10 @@ Printed run_migrate(const cli::Arguments& flags, const server::Configuration& co
     }
     if (const StorageStatus status = check_empty(configuration); !status) return status.error();
   }
-  auto database = load(source + "/" + std::string(storage::etcd_database), backup::HashCheck::skipped, 0, progress);
+  const std::string path = source + "/" + std::string(storage::etcd_database);
+  auto file = open_source(path);
+  if (!file) return file.error();
+  auto database = backup::load_snapshot(std::move(file).value(), path, backup::HashCheck::skipped, 0, &progress);
   if (!database) return database.error();
   const auto log = PosixFiles::open_existing(wal_dir);
   if (!log) return log.error().followed_by("; if etcd ran with --wal-dir, give it as --from-wal-dir");

@@ -39,7 +39,7 @@ std::vector<std::pair<mvcc::RevisionPair, mvcc::Record>> records_by_revision(con
 Bytes record_rows(const mvcc::Store& store) {
   RowWriter rows;
   for (const auto& [revision, record] : records_by_revision(store, store.freed_revision())) {
-    put_record(rows, record, store.values().recall(record));
+    put_record(rows, revision, record.tombstone(), store.values().recall(record));
   }
   return rows.take();
 }

@@ -110,11 +110,12 @@ void put_cluster_version(RowWriter& rows, std::string_view cluster_version) {
   rows.put(Table::state, row_keys::cluster_version, value);
 }
 
-void put_record(RowWriter& rows, mvcc::Record record) { put_record(rows, record, record.encoded()); }
+void put_record(RowWriter& rows, mvcc::Record record) {
+  put_record(rows, record.revision(), record.tombstone(), record.encoded());
+}
 
-void put_record(RowWriter& rows, mvcc::Record record, BytesView message) {
-  const BytesView is_tombstone = record.tombstone() ? BytesView("\1", 1) : put_mark;
-  rows.put(Table::records, NumberKey(record.revision()).view(), is_tombstone, message);
+void put_record(RowWriter& rows, mvcc::RevisionPair revision, bool is_tombstone, BytesView message) {
+  rows.put(Table::records, NumberKey(revision).view(), is_tombstone ? BytesView("\1", 1) : put_mark, message);
 }
 
 Checkpoint join_rows(BytesView before, std::span<const mvcc::Record> records, BytesView after) {
@@ -172,11 +173,16 @@ Bytes whole_rows(const Checkpoint& checkpoint) {
 std::string outline_row(BytesView key, BytesView value) {
   if (value.size() <= mvcc::small_value_bytes_max || value.front() != 0) return {};
   const std::optional<mvcc::RevisionPair> revision = decode_revision(key);
+  return revision ? outline_row(*revision, whole_row_message(value)) : std::string();
+}
+
+std::string outline_row(mvcc::RevisionPair revision, BytesView message) {
   mvcc::RecordFields fields;
-  if (!revision || !mvcc::parse(whole_row_message(value), fields) || fields.value.size() <= mvcc::small_value_bytes_max)
+  if (message.size() <= mvcc::small_value_bytes_max || !mvcc::parse(message, fields) ||
+      fields.value.size() <= mvcc::small_value_bytes_max)
     return {};
-  fields.mod.sub = revision->sub;
-  fields = mvcc::outline_of(fields, whole_row_message(value));
+  fields.mod.sub = revision.sub;
+  fields = mvcc::outline_of(fields, message);
   return begin_outline(fields.digest).append(mvcc::encode(fields).view());
 }
 

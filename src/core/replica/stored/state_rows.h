@@ -65,6 +65,7 @@ struct Outline {
 /// The row that may stand for a row of Table::records, for a store with a disk. Empty unless the value is large in
 /// every store.
 std::string outline_row(BytesView key, BytesView value);
+std::string outline_row(mvcc::RevisionPair revision, BytesView message);
 /// None if the row is whole.
 std::optional<Outline> decode_outline(BytesView row);
 
@@ -125,7 +126,7 @@ void put_revisions(RowWriter& rows, const mvcc::Store& store);
 void put_bump(RowWriter& rows, Revision bump);
 void put_cluster_version(RowWriter& rows, std::string_view cluster_version);
 void put_record(RowWriter& rows, mvcc::Record record);
-void put_record(RowWriter& rows, mvcc::Record record, BytesView message);
+void put_record(RowWriter& rows, mvcc::RevisionPair revision, bool is_tombstone, BytesView message);
 void put_lease(RowWriter& rows, LeaseId id, std::int64_t ttl_seconds, std::int64_t remaining_seconds);
 void erase_lease(RowWriter& rows, LeaseId id);
 void put_alarm(RowWriter& rows, const kv::Alarm& alarm);
