@@ -90,7 +90,7 @@ struct Rig final : port::Inbox {
       Effects effects;
       post(BatchEnded{});
       for (Event& event : std::exchange(inbox, {})) replica->step({now, std::move(event)}, effects);
-      if (!effects.log_writes.empty() && !is_log_stalled) post(LogWritten{effects.log_writes.back().id});
+      if (!effects.log_writes.empty()) post(LogWritten{effects.log_writes.back().id});
       if (effects.checkpoint) {
         REQUIRE(engine->write(*effects.checkpoint).ok());
         post(CheckpointWritten{effects.checkpoint->applied_index});
@@ -142,7 +142,6 @@ struct Rig final : port::Inbox {
   std::optional<Replica> replica;
   Instant now;
   std::vector<Event> inbox;
-  bool is_log_stalled = false;
   std::uint64_t requests = 100;
   std::string file;
   std::uint64_t undrained = 0;
@@ -197,21 +196,6 @@ TEST_CASE("a snapshot has the state at its call, whatever is written and compact
     CHECK(database.state.store().encoded_bytes() == bytes);
     rig.write_on();
     CHECK(rig.stored_records() == 3);
-  }
-}
-
-TEST_CASE("a snapshot rests only while the log needs the disk, and finishes even then") {
-  for (const bool is_log_stalled : {false, true}) {
-    Rig rig;
-    rig.open();
-    rig.is_log_stalled = is_log_stalled;
-    for (int i = 0; i < 50; ++i) {
-      rig.ask(kv::Method::put, texts("busy"));
-      rig.post(StreamDrained{Rig::call, std::exchange(rig.undrained, 0)});
-      rig.pass();
-    }
-    CHECK(rig.ends.contains(Rig::call) == !is_log_stalled);
-    CHECK(!rig.read_to_end());
   }
 }
 

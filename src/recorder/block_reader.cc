@@ -32,9 +32,9 @@ struct RetiredOutvoteCheck {
 };
 
 constexpr std::string_view retired_numbers[] = {
-    "txn_keys_read_",   "keeps_erases_", "credit",        "is_paused_",         "is_ready",          "undrained_bytes",
-    "undrained_bytes_", "keys_left_",    "bytes_left_",   "watches_have_more_", "recovered_",        "is_expelled_",
-    "has_store_",       "is_confirmed_", "is_before_0_6", "is_before_0_8",      "reads_are_behind_", "applied"};
+    "txn_keys_read_",   "keeps_erases_", "credit",        "is_paused_",         "is_ready",         "undrained_bytes",
+    "undrained_bytes_", "keys_left_",    "bytes_left_",   "watches_have_more_", "recovered_",       "is_expelled_",
+    "has_store_",       "is_confirmed_", "is_before_0_6", "is_before_0_8",      "reads_are_behind_"};
 
 /// An input for read_value().
 class BlockReader : public Decoder {

@@ -285,7 +285,6 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
     for (const auto& worker : ports_.storage->more_bulk_fetch_workers) fetcher_->add_bulk_lane(*worker);
     checkpointer_ = std::make_unique<storage::Checkpointer>(std::move(recovery.engine), *ports_.storage->engine_worker,
                                                             host_, config.limits, ports_.loop);
-    checkpointer_->upkeep().yield_to(*log_store_, *fetcher_);
     const std::optional<Image>& image = recovery.recovered.image;
     scrub_ = std::make_unique<storage::Scrub>(storage::ScrubPorts{checkpointer_->jobs(), ports_.storage->files,
                                                                   *log_store_, ports_.loop, ports_.logger, retirement_},

@@ -30,7 +30,6 @@ class Fetcher final : public port::FetchExecutor {
   void add_bulk_lane(port::Worker& worker) { add_lane(bulk_, worker); }
 
   void fetch(std::vector<mvcc::Fetch> fetches) override;
-  bool is_busy() const { return light_.idle.size() + bulk_.idle.size() < lanes_.size(); }
 
  private:
   struct Lane;

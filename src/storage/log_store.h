@@ -24,7 +24,6 @@ class LogStore final : public port::LogExecutor, private port::Job {
   /// For slow syncs. `log` outlives this.
   void log_to(port::Logger& log) { log_ = &log; }
   void write(std::vector<raft::LogWrite> writes) override;
-  bool is_busy() const { return work_ == Work::batch; }
 
   /// Both are as of the last completed job.
   const WalCosts& costs() const { return costs_; }

@@ -3,9 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/fetcher.h"
-#include "storage/log_store.h"
-
 namespace metastore::storage {
 
 namespace {
@@ -53,7 +50,7 @@ void Upkeep::release() {
 void Upkeep::run() {
   const bool has_work = erases_done_ < erases_taken_ || defragments_at_;
   if (is_working_ || !has_work || holds_erases() || jobs_.is_failure_reported) return;
-  if (loop_.now() < rests_until_) return loop_.run_at(*this, rests_until_);
+  if (const Instant at = std::min(rests_until_, busy_until_); loop_.now() < at) return loop_.run_at(*this, at);
 
   if (std::exchange(is_replaced_, false) || slice_.erased == slice_.erases.size()) {
     slice_.erases = std::exchange(erases_, {});
@@ -89,9 +86,7 @@ port::StorageStatus Upkeep::Slice::work(port::Engine& engine) {
 void Upkeep::on_done() {
   if (!jobs_.has_succeeded(slice_.status)) return;
   is_working_ = false;
-  const bool is_disk_wanted = log_ != nullptr && (log_->is_busy() || fetcher_->is_busy());
-  if (is_disk_wanted || (slice_.erased > erased_before_ && loop_.now() < busy_until_))
-    rests_until_ = loop_.now() + Duration::microseconds(static_cast<std::int64_t>(limits_.upkeep_rest_us));
+  rests_until_ = loop_.now() + Duration::microseconds(static_cast<std::int64_t>(limits_.upkeep_rest_us));
   if (!is_replaced_) erases_done_ += slice_.erased - erased_before_;
   if (slice_.erased == slice_.erases.size()) {
     std::string().swap(slice_.erases);

@@ -1,7 +1,6 @@
 // The engine's long work, in slices between checkpoints: it erases compacted records and defragments the file.
-// While checkpoints are written, it rests after a slice of erases, and leaves most of the disk to the log. Erases do
-// not fall behind, because their slices grow with the checkpoints. After another slice, it rests only if the disk is
-// wanted.
+// While checkpoints are written, it rests between slices and leaves most of the
+// disk to the log. Erases do not fall behind, because their slices grow with the checkpoints.
 #ifndef METASTORE_STORAGE_UPKEEP_H_
 #define METASTORE_STORAGE_UPKEEP_H_
 
@@ -14,9 +13,6 @@
 
 namespace metastore::storage {
 
-class Fetcher;
-class LogStore;
-
 /// What a slice erases on an idle member. It is little, because later transactions rewrite the list of the pages that
 /// the slice frees, until those are used up.
 inline std::uint64_t erased_bytes_a_slice(const Limits& limits) { return 4 * limits.upkeep_slice_bytes; }
@@ -27,11 +23,6 @@ class Upkeep final : private port::Task {
   Upkeep(EngineJobs& jobs, const Limits& limits, port::Loop& loop) : jobs_(jobs), limits_(limits), loop_(loop) {}
   ~Upkeep() { loop_.cancel(*this); }
 
-  /// The other users of the disk. They must outlive this.
-  void yield_to(const LogStore& log, const Fetcher& fetcher) {
-    log_ = &log;
-    fetcher_ = &fetcher;
-  }
   /// A checkpoint with so many bytes was submitted.
   void on_checkpoint(std::uint64_t bytes);
   /// Requires: the checkpoint of their compaction was submitted.
@@ -74,8 +65,6 @@ class Upkeep final : private port::Task {
   EngineJobs& jobs_;
   const Limits limits_;
   port::Loop& loop_;
-  const LogStore* log_ = nullptr;
-  const Fetcher* fetcher_ = nullptr;
   Slice slice_{*this};
   bool is_working_ = false;         ///< The worker has the slice.
   bool is_replaced_ = false;        ///< Since the slice began.

@@ -48,7 +48,7 @@ inline constexpr std::uint64_t no_bound = std::uint64_t{1} << 40;
   X(backups_max, 20, "calls", "concurrent Snapshot calls; one more ends a stalled one, or gets: too many requests")    \
   X(upkeep_slice_bytes, 1'048'576, "bytes",                                                                            \
     "rows that the engine checks, copies or exports between two checkpoints; it erases four times as much")            \
-  X(upkeep_rest_us, 2'000, "microseconds", "pause between upkeep slices while others need the disk")                   \
+  X(upkeep_rest_us, 2'000, "microseconds", "pause between upkeep slices while checkpoints are written")                \
   X(scrub_interval_ms, 86'400'000, "milliseconds", "interval of checks of the member's files for damage; 0: never")    \
   X(retention_look_ms, 300'000, "milliseconds", "interval of auto-compaction in revision mode; as in etcd")            \
   X(promotion_lag_entries_max, 1'000, "entries", "committed entries that a learner may always lack at its promotion")  \

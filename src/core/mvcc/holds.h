@@ -99,7 +99,6 @@ class Holds {
 
   /// Begins the fetches that have room.
   void begin_fetches(std::vector<Fetch>& out);
-  bool is_fetching() const { return !under_way_.empty(); }
   /// Null if no such fetch is under way.
   const Fetch* find(std::uint64_t fetch) const;
   /// Whether its holder still waits for it.   Requires, here and below: it is under way.

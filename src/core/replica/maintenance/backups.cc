@@ -36,8 +36,8 @@ void Backups::on_read(Instant now, const BackupRead& slice) {
   ASSERT(backup.is_reading);
   backup.is_reading = false;
   backup.unsent = slice;
-  // The more the log and the clients need the disk, the more often it rests.
-  if (state_.raft.persisted_index() == state_.raft.last_index() && !state_.holds.is_fetching()) return;
+  // A busy member leaves most of the processor to its other clients.
+  if (std::exchange(backup.applied, state_.applied_index) == state_.applied_index) return;
   backup.rests_until = now + Duration::microseconds(static_cast<std::int64_t>(state_.config.limits.upkeep_rest_us));
 }
 
@@ -104,6 +104,7 @@ void Backups::begin_waiting(Instant now, Effects& effects) {
   if (!checkpoints_.take_now(now, effects)) return;
   for (auto& [id, backup] : backups_) {
     if (std::exchange(backup.has_begun, true)) continue;
+    backup.applied = state_.applied_index;
     backup.first_erase = checkpoints_.next_erase();
     if (!state_.config.has_engine) {
       backup.copying.emplace(state_.raft.mark_at(state_.applied_index), *state_.applier, state_.members,

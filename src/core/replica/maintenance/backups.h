@@ -43,6 +43,7 @@ class Backups {
     bool has_begun = false;
     std::optional<ImageReader> copying;  ///< Reads the rows from memory, if there is no engine.
     bool is_reading = false;             ///< The host owes a slice.
+    LogIndex applied;                    ///< When the last slice came.
     Instant rests_until;
     Instant moved_at;  ///< When its client last took bytes, or had none to take.
     BackupRead unsent;
@@ -51,7 +52,7 @@ class Backups {
     std::uint64_t kept_bytes = 0;   ///< The size of their records.
     bool has_unsent() const { return !unsent.pages.empty() || !unsent.digest.empty(); }
     // Empty whenever a replica can be saved: copying.
-    METASTORE_FIELDS(has_begun, is_reading, rests_until, unsent, cursor, first_erase, kept_bytes, moved_at);
+    METASTORE_FIELDS(has_begun, is_reading, applied, rests_until, unsent, cursor, first_erase, kept_bytes, moved_at);
   };
 
   bool is_open(RequestId id) const { return calls_.streams.find(id).has_value(); }
