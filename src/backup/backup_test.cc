@@ -93,6 +93,7 @@ struct Rig final : port::Inbox {
       if (!effects.log_writes.empty()) post(LogWritten{effects.log_writes.back().id});
       if (effects.checkpoint) {
         REQUIRE(engine->write(*effects.checkpoint).ok());
+        ++checkpoints;
         post(CheckpointWritten{effects.checkpoint->applied_index});
       }
       exporter.take(std::move(effects.backup_steps));
@@ -142,6 +143,7 @@ struct Rig final : port::Inbox {
   std::optional<Replica> replica;
   Instant now;
   std::vector<Event> inbox;
+  std::uint64_t checkpoints = 0;
   std::uint64_t requests = 100;
   std::string file;
   std::uint64_t undrained = 0;
@@ -197,6 +199,16 @@ TEST_CASE("a snapshot has the state at its call, whatever is written and compact
     rig.write_on();
     CHECK(rig.stored_records() == 3);
   }
+}
+
+TEST_CASE("a snapshot of an idle member takes no checkpoint") {
+  Rig rig;
+  rig.write_on();
+  const std::uint64_t checkpoints = rig.checkpoints;
+  rig.open();
+  REQUIRE(!rig.read_to_end());
+  CHECK(rig.checkpoints == checkpoints);
+  CHECK(load_bytes(rig.file).value().state.store().hash() == rig.replica->store().hash());
 }
 
 TEST_CASE("a key that is deleted and compacted during a snapshot stays deleted in the checkpoint") {

@@ -101,7 +101,7 @@ void Backups::run(Instant now, Effects& effects) {
 
 void Backups::begin_waiting(Instant now, Effects& effects) {
   if (std::ranges::all_of(backups_, [](const auto& call) { return call.second.has_begun; })) return;
-  if (!checkpoints_.take_now(now, effects)) return;
+  if (!checkpoints_.is_current() && !checkpoints_.take_now(now, effects)) return;
   for (auto& [id, backup] : backups_) {
     if (std::exchange(backup.has_begun, true)) continue;
     backup.applied = state_.applied_index;

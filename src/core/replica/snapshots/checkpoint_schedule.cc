@@ -22,6 +22,11 @@ bool CheckpointSchedule::take_now(Instant now, Effects& effects) {
   return true;
 }
 
+bool CheckpointSchedule::is_current() const {
+  return is_allowed() && !is_under_way() && state_.applied_index != LogIndex() &&
+         checkpoints_.due_at(state_.applied_index, state_.store()) == Instant::never();
+}
+
 void CheckpointSchedule::take(Instant now, Effects& effects) {
   state_.unsaved_entries_bytes = 0;
   effects.checkpoint = checkpoints_.take(now, state_.raft.mark_at(state_.applied_index), *state_.applier,

@@ -22,6 +22,8 @@ class CheckpointSchedule {
   void take_if_due(Instant now, Effects& effects);
   /// Takes a checkpoint for a copy of the rows, even if nothing has changed. Returns false if none can be taken yet.
   bool take_now(Instant now, Effects& effects);
+  /// Whether the engine has all that a checkpoint would write.
+  bool is_current() const;
   void on_written(LogIndex applied_index) { checkpoints_.on_written(applied_index); }
   /// A snapshot is about to replace the engine's file: no checkpoint until on_replaced().
   void pause() { is_paused_ = true; }
