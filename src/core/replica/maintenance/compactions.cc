@@ -65,8 +65,8 @@ void Compactions::free_some(Instant now, Effects& effects) {
     is_under_way_ = true;
   }
   if (!store.is_compacted()) {
-    if (calls_.watches.may_pin_before(revision_)) return;
     end_greedy_readers(effects);
+    if (calls_.watches.may_pin_before(revision_)) return;
     const Revision target = freeable();
     if (!store.is_freed_to(target)) {
       if (!backups_.may_free() || now < continues_at_) return;
