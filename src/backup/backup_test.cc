@@ -353,8 +353,9 @@ TEST_CASE("a file that changes during a restore gives no member") {
   rig.write_on();
   MemoryDisk disk;
   const auto flip = [](std::string& file) { file[file.rfind("vvv")] ^= 1; };
-  CHECK(disk.restore_file(rig.disk.snapshot(100), HashCheck::required, 0, flip).error().message() ==
-        "file has changed while it was read");
+  const auto restored = disk.restore_file(rig.disk.snapshot(100), HashCheck::required, 0, flip);
+  REQUIRE(!restored);
+  CHECK(restored.error().message() == "file has changed while it was read");
   CHECK(!storage::recover(disk.files, disk.engines, {}, {}));
 }
 
