@@ -110,7 +110,8 @@ std::vector<Record> Listing::records_of_runs() const {
 }
 
 void Listing::add_run(std::vector<Record> records) {
-  // Few earlier records compete with the new ones, so that no more values than the limit are kept.
+  // If the earlier runs are small, they are sorted again with this one. The limit then cuts off all of them at once,
+  // and the values that it has cut off can leave memory.
   if (request_.sort_target == SortTarget::value && sorted_ <= records.size()) {
     const std::vector<Record> earlier = records_of_runs();
     records.insert(records.begin(), earlier.begin(), earlier.end());

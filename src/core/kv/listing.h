@@ -19,7 +19,7 @@ namespace metastore::kv {
 /// The large records that a sort by value needs in memory until its first pass is over.
 struct SortedValues {
   std::vector<mvcc::Record> records;
-  bool are_all = false;  ///< It needs none of those that it has named before.
+  bool are_all = false;  ///< They replace the records that the sort has asked for so far, instead of adding to them.
 };
 
 /// 1. All slices show the store at one moment, whatever was written or compacted since.
