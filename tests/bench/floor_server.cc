@@ -3,13 +3,15 @@
 // It knows only the calls of the load client, and trusts them.
 //
 // Usage: floor_server --data-dir=DIRECTORY --listen-client-urls=URL,... [--cert-file=PATH --key-file=PATH]
-//                     [--keeps-values]
+//                     [--keeps-values | --reads-values]
 // With --keeps-values, its log grows, and it keeps each write as a member does: in memory and in a second file.
+// With --reads-values, it writes the values to a second file, and answers reads from there, as the sweep needs.
 // Other flags are ignored, so it starts like a member.
 #include <fcntl.h>
 
 #include <deque>
 #include <filesystem>
+#include <functional>
 #include <list>
 #include <map>
 #include <optional>
@@ -18,6 +20,7 @@
 #include <string>
 #include <vector>
 
+#include "api/grpc/gzip.h"
 #include "api/http2/transport.h"
 #include "core/base/urls.h"
 #include "net/network_asio.h"
@@ -25,6 +28,7 @@
 #include "net/tls/tls_network_openssl.h"
 #include "net/worker_asio.h"
 #include "storage/posix/file_posix.h"
+#include "tests/bench/floor_values.h"
 #include "tests/bench/wire.h"
 
 namespace metastore::bench {
@@ -56,12 +60,20 @@ class Client final : public port::ConnectionUser, private port::Task, private ap
     stream.body.begin_message(head.size() + shared.size());
     stream.body.add(head);
     stream.body.add(shared);
-    stream.has_answer_begun() ? transport_.resume(stream) : transport_.begin_answer(stream);
-    if (stream.is_unary()) transport_.end_answer(stream, api::http2::Ending::trailers);
+    go_on(stream, stream.is_unary());
+  }
+  /// Sends a response while it is made. `add` adds some bytes to the stream's body, and returns true after the last.
+  void send_in_parts(Stream& stream, std::function<bool()> add) {
+    parted_.emplace_back(&stream, std::move(add));
     loop_.run_soon(*this);
   }
 
  private:
+  void go_on(Stream& stream, bool is_over) {
+    stream.has_answer_begun() ? transport_.resume(stream) : transport_.begin_answer(stream);
+    if (is_over) transport_.end_answer(stream, api::http2::Ending::trailers);
+    loop_.run_soon(*this);
+  }
   api::http2::Stream& on_opened() override {
     if (unused_.empty()) return streams_.emplace_back(this);
     Stream& stream = *unused_.back();
@@ -94,6 +106,11 @@ class Client final : public port::ConnectionUser, private port::Task, private ap
   void on_closed() override;
   void run() override {
     if (is_writing_) return;
+    if (!parted_.empty() && parted_.front().first->body.unsent_bytes() < limits.connection_write_bytes) {
+      const bool is_over = parted_.front().second();
+      go_on(*parted_.front().first, is_over);
+      if (is_over) parted_.pop_front();
+    }
     transport_.write_to(out_, limits.connection_write_bytes);
     if (out_.empty()) return;
     is_writing_ = true;
@@ -109,6 +126,7 @@ class Client final : public port::ConnectionUser, private port::Task, private ap
   api::http2::Transport transport_{limits, *this};
   std::deque<Stream> streams_;
   std::vector<Stream*> unused_;
+  std::deque<std::pair<Stream*, std::function<bool()>>> parted_;
   Rope out_;
   bool is_writing_ = false;
 };
@@ -144,11 +162,97 @@ class Keeper final : private port::Job {
   net::WorkerAsio worker_;
 };
 
+/// Answers the sweep's reads with the values of its puts, and syncs them in the size of checkpoints.
+class Reader final : private port::Job {
+ public:
+  Reader(net::LoopAsio& loop, const std::string& path)
+      : file_(path, ::open(path.c_str(), O_RDWR | O_CREAT, 0600), true),
+        worker_(loop, "engine", net::WorkerAsio::Kind::bulk) {}
+
+  /// Returns false for a write, which the caller must still log and answer.
+  bool serve(Stream& stream, BytesView message, const Bytes& header, std::uint64_t revision) {
+    if (stream.method.starts_with("Range")) return list(stream, message, header), true;
+    if (stream.method == "Put") return put(message, revision), false;
+    if (const BytesView compare = bytes_in(message, proto::TxnRequest::compare); !compare.empty()) {
+      stream.client->send(stream, header, Bytes::copy_of(number_field(proto::TxnResponse::succeeded, differ(compare))));
+      return true;
+    }
+    each_field(message, [&](int, std::uint64_t, BytesView operation) {
+      put(bytes_in(operation, proto::RequestOp::request_put), revision);
+    });
+    return false;
+  }
+
+ private:
+  using Place = FloorValues::Place;
+
+  void put(BytesView request, std::uint64_t revision) {
+    unsynced_bytes_ += values_.put(request, revision);
+    if (unsynced_bytes_ < Limits().checkpoint_bytes || std::exchange(is_syncing_, true)) return;
+    unsynced_bytes_ = 0;
+    worker_.submit(*this);
+  }
+  void run() override { ASSERT(file_.sync().ok()); }
+  void done() override { is_syncing_ = false; }
+
+  bool differ(BytesView compare) {
+    const BytesView operand = bytes_in(compare, proto::Compare::value);
+    return std::ranges::all_of(
+        values_.find(bytes_in(compare, proto::Compare::key), bytes_in(compare, proto::Compare::range_end)),
+        [&](const Place& place) { return values_.value_at(place) != operand; });
+  }
+
+  void list(Stream& stream, BytesView request, const Bytes& header) {
+    using Request = proto::RangeRequest;
+    std::vector<Place> places = values_.find(bytes_in(request, Request::key), bytes_in(request, Request::range_end),
+                                             number_in(request, Request::revision), number_in(request, Request::limit));
+    const bool is_stream = stream.method == "RangeStream";
+    if (!is_stream) {
+      stream.body.begin_message(header.size() + FloorValues::size_of(places));
+      stream.body.add(header);
+    }
+    if (number_in(request, Request::sort_target) != 0) return send_by_value(stream, places);
+    stream.client->send_in_parts(stream, [=, this, &stream, done = 0UZ] mutable {
+      const std::size_t first = done;
+      for (std::size_t bytes = 0; done < places.size() && bytes < Limits().connection_write_bytes;)
+        bytes += places[done++].size;
+      const Bytes part = values_.read(std::span(places).subspan(first, done - first));
+      if (is_stream) {
+        const Bytes head = Bytes::copy_of(field_head(proto::RangeStreamResponse::range_response, part.size()));
+        stream.body.begin_message(head.size() + part.size());
+        stream.body.add(head);
+      }
+      stream.body.add(part);
+      return done == places.size();
+    });
+  }
+
+  void send_by_value(Stream& stream, std::span<const Place> places) {
+    std::vector<std::pair<BytesView, Bytes>> records;
+    for (const Place& place : places) {
+      const Bytes record = values_.read({&place, 1});
+      records.emplace_back(FloorValues::value_of(record.view()), record);
+    }
+    std::ranges::sort(records, {}, &std::pair<BytesView, Bytes>::first);
+    stream.client->send_in_parts(stream, [&stream, records = std::move(records)] {
+      for (const auto& [value, record] : records) stream.body.add(record);
+      return true;
+    });
+  }
+
+  storage::PosixFile file_;
+  FloorValues values_{file_};
+  std::size_t unsynced_bytes_ = 0;
+  bool is_syncing_ = false;
+  net::WorkerAsio worker_;
+};
+
 class Floor final : public port::Acceptor, public port::Logger, private port::Task {
  public:
-  Floor(net::LoopAsio& loop, const std::string& directory, bool keeps_values)
+  Floor(net::LoopAsio& loop, const std::string& directory, bool keeps_values, bool reads_values)
       : loop_(loop), sync_(*this, directory + "/log"), worker_(loop, "wal") {
     if (keeps_values) keeper_.emplace(loop, directory + "/values");
+    if (reads_values) reader_.emplace(loop, directory + "/values");
   }
 
   void on_message(Stream& stream, BytesView message) {
@@ -158,6 +262,7 @@ class Floor final : public port::Acceptor, public port::Logger, private port::Ta
       return stream.client->send(stream, header_,
                                  Bytes::copy_of(number_field(2, stream.watchers++) + number_field(3, 1)));
     }
+    if (reader_ && reader_->serve(stream, message, header_, revision_ + 1)) return;
     const BytesView operation = stream.method == "Txn" ? bytes_in(message, 2) : BytesView();
     const BytesView put = stream.method == "Put" ? message : bytes_in(operation, 2);
     if (put.empty() && stream.method != "LeaseGrant") {
@@ -258,6 +363,7 @@ class Floor final : public port::Acceptor, public port::Logger, private port::Ta
 
   net::LoopAsio& loop_;
   std::optional<Keeper> keeper_;
+  std::optional<Reader> reader_;
   Sync sync_;
   net::WorkerAsio worker_;
   std::list<Client> clients_;
@@ -274,7 +380,11 @@ class Floor final : public port::Acceptor, public port::Logger, private port::Ta
 void Client::on_body(api::http2::Stream& opened, BytesView bytes) {
   auto& stream = static_cast<Stream&>(opened);
   transport_.open_window(stream);
-  each_message(stream.request, bytes, [&](BytesView message) { floor_.on_message(stream, message); });
+  each_message(stream.request, bytes, [&](BytesView message) {
+    // No protobuf message begins with gzip's first byte.
+    if (!message.starts_with('\x1f')) return floor_.on_message(stream, message);
+    floor_.on_message(stream, api::gunzip(message, INT32_MAX).value());
+  });
 }
 
 void Client::on_closed() {
@@ -285,7 +395,7 @@ void Client::on_closed() {
 int serve(std::map<std::string, std::string> flags) {
   net::LoopAsio loop;
   std::filesystem::create_directories(flags["--data-dir"]);
-  Floor floor(loop, flags["--data-dir"], flags.contains("--keeps-values"));
+  Floor floor(loop, flags["--data-dir"], flags.contains("--keeps-values"), flags.contains("--reads-values"));
   net::NetworkAsio plain(loop);
   std::optional<net::TlsNetwork> encrypted;
   if (flags.contains("--cert-file")) {
@@ -298,6 +408,7 @@ int serve(std::map<std::string, std::string> flags) {
   std::vector<std::unique_ptr<port::Listener>> listeners;
   std::istringstream urls(flags["--listen-client-urls"] + "," + flags["--listen-client-http-urls"]);
   for (std::string text; std::getline(urls, text, ',');) {
+    if (text.empty()) continue;
     const Url url = parse_url(text).value();
     port::Network& network = url.is_encrypted() ? static_cast<port::Network&>(*encrypted) : plain;
     listeners.emplace_back(network.listen(url.host, url.port, floor).value())->accept();

@@ -12,7 +12,7 @@ endif
 test('bench rounds', python_test, args: files('calibration_test.py'), suite: 'unit')
 test('bench failures', python_test, args: files('failures_test.py'), suite: 'unit')
 test('bench noise', python_test, args: files('noise_test.py'), suite: 'unit')
-test('bench smoke, sweep', python_test, args: files('sweep_test.py'), depends: metastore,
+test('bench smoke, sweep', python_test, args: files('sweep_test.py'), depends: [metastore, floor_server],
   suite: 'ecosystem', timeout: 900)
 test('training', python_test, suite: 'slow', timeout: 120,
   depends: [metastore, load_client, kubernetes_client, floor_server],

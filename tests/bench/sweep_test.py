@@ -55,6 +55,12 @@ class Sweep(unittest.TestCase):
         for line, row in zip(table, rows, strict=True):
             self.assertRegex(" " + line, rf"^{FIGURES}{re.escape(row['name'])} \[\d+ keys of \d+ B.*\]$")
 
+    def test_the_floor_serves_its_rows(self):
+        floor = Path(METASTORE).parents[1] / "tests/bench/floor_server"
+        *_, summary = self.output(METASTORE, floor, "--against=floor", "--only=^large keys|gzip", "--factor=0.7",
+                                  "--rounds=1", "--cpu=0.01")
+        self.assertRegex(summary, r"^\d of 7 rows are within a third of the floor, and 0 failed\.")
+
     def test_a_seed_decides_the_sizes_but_not_the_names(self):
         first, again, second = (self.output("--list", f"--seed={seed}")[1:] for seed in (1, 1, 2))
         self.assertEqual(first, again)

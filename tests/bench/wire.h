@@ -46,11 +46,16 @@ inline std::string number_field(int number, std::uint64_t value) {
   return bytes;
 }
 
-inline std::string bytes_field(int number, std::string_view value) {
+/// What precedes the bytes of a field.
+inline std::string field_head(int number, std::size_t size) {
   std::string bytes;
-  bytes.reserve(value.size() + 16);
   append_varint(bytes, static_cast<std::uint64_t>(number) << 3 | 2);
-  append_varint(bytes, value.size());
+  append_varint(bytes, size);
+  return bytes;
+}
+
+inline std::string bytes_field(int number, std::string_view value) {
+  std::string bytes = field_head(number, value.size());
   append_bytes(bytes, value);
   return bytes;
 }

@@ -72,6 +72,9 @@ func main() {
 		exit(statusUsage, err)
 	}
 	groups := selected(allGroups(o.sizes), o.only)
+	if o.against == floor {
+		groups = selected(groups, floorRows)
+	}
 	if len(groups) == 0 {
 		exit(statusUsage, fmt.Errorf("--only=%s matches no row; --list names the rows", o.only))
 	}

@@ -73,6 +73,9 @@ var syncsMetric = regexp.MustCompile(`\netcd_disk_wal_fsync_duration_seconds_cou
 
 // syncs returns how often the last member has synced its log.
 func (s *server) syncs() float64 {
+	if s.isFloor {
+		return 0
+	}
 	found := syncsMetric.FindSubmatch(s.fetch("GET", s.metricsURL+"/metrics", ""))
 	if found == nil {
 		panic("the metrics have no count of syncs")

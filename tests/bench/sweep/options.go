@@ -17,6 +17,7 @@ import (
 
 const usage = `usage: sweep OURS ETCD [OPTION...]
        sweep OURS FORMER --against=NAME [OPTION...]
+       sweep OURS FLOOR_SERVER --against=floor [OPTION...]
        sweep --list [--only=REGEX] [--seed=S]
 
 Times every kind of call on two servers, and prints the rows worst first. A ratio above 1 favors OURS.
@@ -26,6 +27,8 @@ The servers keep their files in TMPDIR. The exit status is 1 if a row fails, and
   --only=REGEX         run the rows whose "GROUP: ROW" matches. The sizes in brackets are not matched
   --list               print the names of the rows, and run nothing
   --against=NAME       the second program is another MetaStore. Mark the rows that got worse beyond their noise
+  --against=floor      the second program is tests/bench/floor_server, which does the least work that a call needs.
+                       It knows only some rows with large values. All get their rounds, and none is marked
   --seed=S             draw the sizes from this seed (random)
   --factor=F           draw nothing, and multiply each nominal size by F, from 0.7 to 1.4
   --rounds=N           rounds for a row that is below twice etcd, or looks worse than FORMER (5). The median counts
@@ -36,6 +39,12 @@ The servers keep their files in TMPDIR. The exit status is 1 if a row fails, and
   --json=PATH          also write the table, with every round, as JSON
   --etcdutl=PATH       etcd's offline tool (beside ETCD)
 `
+
+const floor = "floor"
+
+// The rows that floor_server can serve.
+var floorRows = regexp.MustCompile(`^large keys: (list|list, old revision|pages|RangeStream|sort by value|` +
+	`compare values of all)$|^values near .*: (page|put with ignore_value)$|^http: gzip put`)
 
 type options struct {
 	programs    []string // Ours, and then the other server.

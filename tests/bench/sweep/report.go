@@ -28,6 +28,7 @@ type summary struct {
 	Rows        int     `json:"rows"`
 	Twice       int     `json:"twice"`
 	Worse       int     `json:"worse"`
+	NearFloor   int     `json:"near_floor,omitzero"`
 	Failed      int     `json:"failed"`
 	MedianRatio float64 `json:"median_ratio"`
 }
@@ -60,7 +61,11 @@ func newReport(o options, results []*result, isInterrupted bool) report {
 			if l.Ratio >= targetRatio {
 				all.Summary.Twice++
 			}
-			if o.against != "" && r.verdict() != "" {
+			if o.against == floor {
+				if l.Ratio*nearFloor >= 1 {
+					all.Summary.NearFloor++
+				}
+			} else if o.against != "" && r.verdict() != "" {
 				l.Verdict = r.verdict()
 				all.Summary.Worse++
 			}
@@ -94,7 +99,10 @@ func (l line) String() string {
 func (all report) print() {
 	name, s := "etcd", all.Summary
 	outcome := fmt.Sprintf("%d of %d rows reach twice etcd", s.Twice, s.Rows)
-	if all.Against != "" {
+	if all.Against == floor {
+		name = floor
+		outcome = fmt.Sprintf("%d of %d rows are within a third of the floor", s.NearFloor, s.Rows)
+	} else if all.Against != "" {
 		name = "former"
 		outcome = fmt.Sprintf("%d of %d rows are worse than with %s", s.Worse, s.Rows, all.Against)
 	}

@@ -7,6 +7,9 @@ import "slices"
 // Our CPU should be at most half of etcd's.
 const targetRatio = 2
 
+// Or at most this many times the floor's.
+const nearFloor = 4.0 / 3
+
 // These two limits are those of tests/bench/noise.py.
 const smallestLoss, lostPairsMin = 1.05, 0.9
 
@@ -48,11 +51,13 @@ func (r *result) ratio() float64 { return r.medianCost(other).CPU / r.medianCost
 func (r *result) looksWorse() bool { return r.ratio() < 1/smallestLoss }
 
 // isDoubtful says whether the row needs more rounds.
-func (r *result) isDoubtful(isAgainstMetaStore bool) bool {
+func (r *result) isDoubtful(against string) bool {
 	switch {
 	case r.rounds() == 0:
 		return false
-	case isAgainstMetaStore:
+	case against == floor:
+		return true
+	case against != "":
 		return r.looksWorse()
 	default:
 		return r.ratio() < targetRatio

@@ -36,7 +36,7 @@ func (w *sweep) say(format string, arguments ...any) {
 func (w *sweep) measureGroup(g group) []*result {
 	results := each(len(g.rows), func(i int) *result { return &result{group: g, row: g.rows[i]} })
 	w.runRound(g, results, 1)
-	doubtful := slices.DeleteFunc(slices.Clone(results), func(r *result) bool { return !r.isDoubtful(w.against != "") })
+	doubtful := slices.DeleteFunc(slices.Clone(results), func(r *result) bool { return !r.isDoubtful(w.against) })
 	for round := 2; round <= w.rounds; round++ {
 		doubtful = slices.DeleteFunc(doubtful, func(r *result) bool { return r.failure != nil })
 		w.runRound(g, doubtful, round)

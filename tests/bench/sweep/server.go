@@ -28,6 +28,7 @@ type server struct {
 	cancel context.CancelCauseFunc
 
 	name, program, toolProgram   string
+	isFloor                      bool // It has no pages.
 	sweepDir, dir                string
 	extraFlags                   []string
 	memberFlags                  [][]string
@@ -63,7 +64,9 @@ func (w *sweep) newServer(side int) *server {
 	} else {
 		s.name = w.otherName()
 	}
-	if side == other && w.against == "" {
+	if side == other && w.against == floor {
+		s.isFloor, s.extraFlags = true, []string{"--reads-values"}
+	} else if side == other && w.against == "" {
 		s.toolProgram = w.etcdutl
 	} else if w.memoryLimit != "" {
 		s.extraFlags = append(s.extraFlags, "--memory-limit="+w.memoryLimit)
@@ -133,7 +136,7 @@ func (s *server) start() {
 	for i, flags := range s.memberFlags {
 		s.startMember(flags, s.path(memberName(i)+".log"))
 	}
-	for deadline := time.Now().Add(startTimeout); ; {
+	for deadline := time.Now().Add(startTimeout); !s.isFloor; {
 		err := attempt(func() { s.fetch("GET", s.metricsURL+"/readyz", "") })
 		if err == nil {
 			break
