@@ -134,7 +134,8 @@ StorageStatus BoltReader::read_page(std::uint64_t page, std::size_t depth, Walk&
   const StorageResult<BytesView> node = pages_at(page, 1 + header.overflow);
   if (!node) return node.error();
   const std::uint64_t offset = page * meta_.page_bytes;
-  // The children of a branch take the window. The hash does not follow it, because it may lie far behind them.
+  // A branch is copied, because reading its children overwrites the window. Only leaves are given to the hash: a branch
+  // may lie far ahead in the file, and the hash would then read all the leaves before it a second time.
   if (bolt::decode_header(node.value()).kind != bolt::Kind::leaf)
     return read_node(std::string(node.value()), offset, depth, walk);
   leaf_end_ = page + 1 + header.overflow;

@@ -198,6 +198,15 @@ StorageResult<Database> read_database(BoltReader reader, std::uint64_t bump, con
   return database;
 }
 
+StorageResult<Database> read_snapshot(std::unique_ptr<port::File> file, const std::string& name, HashCheck check,
+                                      port::Logger* progress, const auto& read) {
+  StorageResult<BoltReader> reader = open_snapshot(*file, name, check, progress);
+  if (!reader) return reader.error();
+  StorageResult<Database> database = read(std::move(reader).value());
+  if (database) database.value().state.file = std::move(file);
+  return database;
+}
+
 }  // namespace
 
 StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump, const mvcc::Residence& residence) {
@@ -207,21 +216,15 @@ StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump, con
 
 StorageResult<Database> survey_snapshot(std::unique_ptr<port::File> file, const std::string& name, HashCheck check,
                                         std::uint64_t bump, port::Logger* progress) {
-  auto reader = open_snapshot(*file, name, check, progress);
-  if (!reader) return reader.error();
-  StorageResult<Database> database = read_database(std::move(reader).value(), bump, {}, nullptr);
-  if (database) database.value().state.file = std::move(file);
-  return database;
+  return read_snapshot(std::move(file), name, check, progress,
+                       [&](BoltReader reader) { return read_database(std::move(reader), bump, {}, nullptr); });
 }
 
 StorageResult<Database> load_snapshot(std::unique_ptr<port::File> file, const std::string& name, HashCheck check,
                                       std::uint64_t bump, port::Logger* progress) {
-  auto reader = open_snapshot(*file, name, check, progress);
-  if (!reader) return reader.error();
-  StorageResult<Database> database =
-      load_database(std::move(reader).value(), bump, {.small_value_bytes = scarce_small_value_bytes, .has_disk = true});
-  if (database) database.value().state.file = std::move(file);
-  return database;
+  return read_snapshot(std::move(file), name, check, progress, [&](BoltReader reader) {
+    return load_database(std::move(reader), bump, {.small_value_bytes = scarce_small_value_bytes, .has_disk = true});
+  });
 }
 
 }  // namespace metastore::backup

@@ -17,14 +17,17 @@ void CheckpointSchedule::take_if_due(Instant now, Effects& effects) {
 }
 
 bool CheckpointSchedule::take_now(Instant now, Effects& effects) {
-  if (!is_allowed() || is_under_way() || state_.applied_index == LogIndex()) return false;
+  if (!can_take()) return false;
   take(now, effects);
   return true;
 }
 
 bool CheckpointSchedule::is_current() const {
-  return is_allowed() && !is_under_way() && state_.applied_index != LogIndex() &&
-         checkpoints_.due_at(state_.applied_index, state_.store()) == Instant::never();
+  return can_take() && checkpoints_.due_at(state_.applied_index, state_.store()) == Instant::never();
+}
+
+bool CheckpointSchedule::can_take() const {
+  return is_allowed() && !is_under_way() && state_.applied_index != LogIndex();
 }
 
 void CheckpointSchedule::take(Instant now, Effects& effects) {

@@ -47,6 +47,7 @@ class CheckpointSchedule {
 
  private:
   bool is_allowed() const;
+  bool can_take() const;
   void take(Instant now, Effects& effects);
 
   ReplicaState& state_;
