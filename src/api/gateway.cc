@@ -22,6 +22,7 @@ void Gateway::on_turn(const port::Capacity& capacity) {
   budget_.now = loop_.now();
   budget_.follow(capacity);
   for (const RequestId id : capacity.executed) calls_.on_executed(id);
+  for (const Work& work : capacity.work) calls_.on_work(work);
   calls_.on_turn();
   const bool is_report_due = std::ranges::any_of(all_pools, [this](Pool pool) { return budget_.is_report_due(pool); });
   if (is_report_due || calls_.can_post_large() || (!parked_.empty() && !budget_.is_replica_behind()) ||

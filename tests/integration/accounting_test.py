@@ -79,12 +79,13 @@ class Accounting(unittest.TestCase):
         screen = self.screen("--user=root:pass:word", "--window=5m")
         self.assertIn("m1: leader, ALARM NOSPACE", screen)
         self.assertRegex(first_row(screen, "LARGEST PREFIXES"), f"^/apps/team6/ +8\\d% +{written} ")
-        self.assertRegex(first_row(screen, "BUSIEST CLIENTS"), r"^team6 127\.")
+        # The checks of the passwords are work too, of a client without a user.
+        self.assertEqual(re.search(r"team\d", screen.partition("BUSIEST CLIENTS")[2])[0], "team6")
         self.assertRegex(first_row(screen, "BUSIEST PREFIXES"), "^/apps/team6/ ")
         page, = json.loads(self.screen("--user=root", "--password=pass:word", "--window=5m", "-w", "json"))
-        self.assertEqual([(row["user"], row["requests"], row["errors"]) for row in page["clients"][:1]],
-                         [("team6", written + 1, 1)])
-        self.assertEqual({row["user"]: row["requests"] for row in page["clients"][1:] if row["user"] in names},
+        first, *others = (row for row in page["clients"] if row["user"])
+        self.assertEqual((first["user"], first["requests"], first["errors"]), ("team6", written + 1, 1))
+        self.assertEqual({row["user"]: row["requests"] for row in others if row["user"] in names},
                          {name: 8 for name in names if name != "team6"})
         self.assertEqual(sum(row["live_bytes"] for row in page["largest"]) + 16384, page["cluster"]["size_bytes"])
         self.assertRegex(self.member.log(), r'"alarm raised".*"largest-prefixes":"/apps/team6/ \(\d+ bytes\)'
@@ -101,6 +102,34 @@ class Accounting(unittest.TestCase):
         admin.call("kv/compaction", revision=deleted["header"]["revision"])
         wait_until(lambda: not self.page("cluster", ROOT)["alarms"])
         self.assertEqual(put("team1", "next"), 200)
+
+    def test_a_client_with_few_costly_calls_comes_before_one_with_many_cheap_ones(self):
+        self.serve("--max-txn-ops=1000")
+        for first in range(0, 20_000, 1_000):
+            self.client.put_all([f"/catalog/{i}" for i in range(first, first + 1_000)], "v")
+        everything = {"key": b64("/catalog/"), "range_end": b64("/catalog0")}
+        calls = {
+            "sorter": ("kv/range", everything | {"limit": 1, "sort_order": "DESCEND", "sort_target": "VALUE"}),
+            "comparer": ("kv/txn", {"compare": [everything | {"target": "VERSION", "result": "GREATER"}]}),
+            "hasher": ("maintenance/hashkv", {}),
+            "deleter": ("kv/deleterange", everything),
+            "getter": ("kv/range", {"key": b64("/catalog/1")})}
+        for name in [*calls, "watcher"]:
+            self.client.call("auth/user/add", name=name, password="pass:word")
+            self.client.call("auth/user/grant", user=name, role="root")
+        self.client.enable_auth("/ann/")
+        watch = {"create_request": {"key": b64("/catalog/19999"), "start_revision": 2}}
+        events = self.client.open("POST", "/v3/watch", watch, self.login("watcher"))
+        while b'"events"' not in events.readline():
+            pass
+        for name, (route, body) in calls.items():
+            token = self.login(name)
+            for _ in range(200 if name == "getter" else 1):
+                self.assertEqual(self.client.attempt(route, body, token)[0], 200)
+        users = [row["user"] for row in self.page("top?seconds=300", ROOT)["clients"] if row["user"]]
+        self.assertCountEqual(users[:5], ["sorter", "comparer", "hasher", "deleter", "watcher"])
+        rows = self.screen("--user=root:pass:word", "--window=5m").partition("BUSIEST CLIENTS")[2]
+        self.assertLess(rows.index("sorter"), rows.index("getter"))
 
     def test_levels_and_leases_are_paged_and_history_falls_with_a_compaction(self):
         self.serve("--compaction-batch-limit=500")

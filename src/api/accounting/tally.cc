@@ -8,8 +8,8 @@
 namespace metastore::api {
 
 Load& Load::operator-=(const Load& part) {
-  for (const auto figure :
-       {&Load::requests, &Load::errors, &Load::received_bytes, &Load::sent_bytes, &Load::nanoseconds}) {
+  for (const auto figure : {&Load::requests, &Load::errors, &Load::received_bytes, &Load::sent_bytes,
+                            &Load::nanoseconds, &Load::work_bytes}) {
     this->*figure -= std::min(this->*figure, part.*figure);
   }
   return *this;

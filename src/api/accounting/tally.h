@@ -22,19 +22,21 @@ struct Load {
     received_bytes += more.received_bytes;
     sent_bytes += more.sent_bytes;
     nanoseconds += more.nanoseconds;
+    work_bytes += more.work_bytes;
     return *this;
   }
   /// No figure falls below 0.
   Load& operator-=(const Load& part);
   bool operator==(const Load&) const = default;
   /// What "heavy" means. A request costs about as much as a KiB of data.
-  std::uint64_t weight() const { return requests * 1024 + received_bytes + sent_bytes; }
+  std::uint64_t weight() const { return requests * 1024 + received_bytes + sent_bytes + work_bytes; }
 
   std::uint64_t requests = 0;
   std::uint64_t errors = 0;
   std::uint64_t received_bytes = 0;
   std::uint64_t sent_bytes = 0;
   std::uint64_t nanoseconds = 0;
+  std::uint64_t work_bytes = 0;  ///< See Work.
 };
 
 struct NamedLoad {

@@ -17,6 +17,8 @@ namespace metastore::api {
 namespace {
 
 constexpr std::size_t logged_key_bytes_max = 256;
+/// A slow processor checks a password with the default cost in this time.
+constexpr Duration login_work_max = Duration::milliseconds(100);
 
 bool may_be_read(kv::Method method) {
   return method == kv::Method::range || method == kv::Method::range_stream || method == kv::Method::txn;
@@ -135,6 +137,17 @@ void CallTable::on_executed(RequestId id) {
   release(call);
   call.awaited = awaited_by(call);
   call.read = Bytes();
+}
+
+void CallTable::on_work(const Work& work) {
+  const auto stream = streams_.find(work.id);
+  const bool is_unary = work.id >= unary_first_ && work.id < unary_first_.plus(unary_.size());
+  if (stream == streams_.end() && (!is_unary || unary(work.id).is_ended)) return;
+  const Call& call = stream != streams_.end() ? stream->second : unary(work.id);
+  if (!call.is_counted) return;
+  ledger_.advance(loop_.now());
+  ledger_.add(call.client, {.work_bytes = work.bytes});
+  if (kv::has_keys(call.method)) ledger_.add_to_prefix(call.prefix, {.work_bytes = work.bytes});
 }
 
 void CallTable::release(Call& call) {
@@ -361,6 +374,11 @@ void CallTable::add_to_ledger(const Call& call, StatusCode status, Instant now) 
   const Load load{1, errors, call.received_bytes, call.sent_bytes,
                   static_cast<std::uint64_t>((now - call.began).nanoseconds())};
   ledger_.add_unary(call.method, call.client, call.prefix, load);
+  if (call.method == kv::Method::authenticate) {
+    // bcrypt runs on other threads, where logins may queue. A nanosecond is about as much work as a byte.
+    const Duration checked = std::min(facts_.waits(awaited_by(call), call.began, now).answer, login_work_max);
+    ledger_.add(call.client, {.work_bytes = static_cast<std::uint64_t>(checked.nanoseconds())});
+  }
   if (!ledger_.is_slow(load)) return;
   port::Awaited awaited = awaited_by(call);
   const bool has_given_up =

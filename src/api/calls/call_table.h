@@ -87,6 +87,7 @@ class CallTable final : private port::Task {
   bool can_post_large() const { return large_.can_take(); }
   /// Only the response to this request is still to come. That may take as long as its client takes to read.
   void on_executed(RequestId id);
+  void on_work(const Work& work);
 
   /// A request for one of the member's own pages. It is not counted among the clients' calls.
   RequestId probe(StoreRequest request, const port::Credentials& credentials, port::CallSink& sink);

@@ -17,6 +17,7 @@
 #include "core/base/memory.h"
 #include "core/base/tagged.h"
 #include "core/base/wait_queue.h"
+#include "core/base/work.h"
 
 namespace metastore {
 
@@ -108,6 +109,12 @@ class Scheduler {
   std::uint64_t redeem(Cursor& cursor);
   /// Counts work, in bytes of answers, against this step and the connection's share.
   void charge(std::uint64_t connection, std::uint64_t work_bytes);
+  /// Notes for the accounting which call has caused work.
+  void report(Work work) {
+    if (work.bytes >= Work::bytes_min) reports_.push_back(work);
+  }
+  /// Called at the end of each turn.
+  std::vector<Work> take_reports() { return std::exchange(reports_, {}); }
 
   /// The next grant of this step. None ends the step.
   std::optional<Grant> next();
@@ -152,7 +159,8 @@ class Scheduler {
   std::uint64_t work_bytes_ = 0;
   bool has_granted_ = false;
   Deferrals deferrals_;
-  // Empty whenever a replica can be saved: deferrals_.
+  std::vector<Work> reports_;
+  // Empty whenever a replica can be saved: deferrals_ and reports_.
   METASTORE_FIELDS(queue_, last_ticket_, round_, spent_, full_, made_bytes_, work_bytes_, has_granted_, deferred_,
                    promised_bytes_, drained_, deferred_bytes_);
 };

@@ -128,7 +128,7 @@ void Host::execute(Effects effects) {
   // Clients must learn of the shutdown first, so that they repeat refused calls at another member.
   if (effects.leave) executors_->supervisor.member_removed();
   executors_->clients.on_turn(
-      {replica_->memory(), replica_->is_engine_behind(), replica_->calls().demand(), effects.executed});
+      {replica_->memory(), replica_->is_engine_behind(), replica_->calls().demand(), effects.executed, effects.work});
   if (archive_ != nullptr) std::erase_if(effects.replies, [&](const Reply& reply) { return archive_->claim(reply); });
   if (!effects.replies.empty()) executors_->clients.reply(std::move(effects.replies));
   if (!effects.chunks.empty() || !effects.stream_ends.empty()) {

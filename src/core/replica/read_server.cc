@@ -167,7 +167,9 @@ void ReadServer::list(const kv::Request& request, const Asker& asker, Effects& e
   const RequestId id = asker.id;
   const std::uint64_t pending = calls_.large_answers.size() - calls_.large_answers.of_proposals();
   if (calls_.refuse_if_crowded(Waiting::For::read, pending, id, effects)) return;
+  const std::uint64_t work_bytes = state_.applier->work_bytes();
   Result<kv::Answer> answer = state_.applier->list(request, state_.header());
+  calls_.scheduler.report({id, state_.applier->work_bytes() - work_bytes});
   if (!answer) return effects.replies.push_back({id, answer.error()});
   calls_.large_answers.begin(state_.store(), asker, std::move(answer).value(), effects);
 }

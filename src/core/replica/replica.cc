@@ -111,6 +111,7 @@ void Replica::end_turn(Instant now, Effects& effects) {
                                               parts_.snapshots.received_bytes() > state_.memory.usable());
   // Resignations are not saved state, so emit them in this turn.
   effects.resignations = std::exchange(state_.raft_output.resignations, {});
+  effects.work = calls_.scheduler.take_reports();
   effects.wake_at = wake_at(now);
   if (trail_) last_trail_ = std::exchange(*trail_, {});
 }
@@ -333,6 +334,7 @@ bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effe
   std::optional<kv::Applied> result =
       state_.applier->apply_some(entry.data.view(), state_.header(), now, state_.config.limits.apply_bytes_a_step);
   parts_.large_transactions.on_work(state_.applier->work_bytes() - work_bytes);
+  entry_work_bytes_ += state_.applier->work_bytes() - work_bytes;
   if (!result.has_value()) {
     state_.holds.hold(entry_holder, state_.store().values(), state_.applier->needed());
     return false;
@@ -341,6 +343,8 @@ bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effe
   state_.applied_index = entry.index;
   const std::optional<Waiting::Key> key = parts_.proposals.take(entry);
   if (key.has_value()) parts_.health.on_applied(*key);
+  if (key.has_value()) calls_.report_work(*key, entry_work_bytes_);
+  entry_work_bytes_ = 0;
   if (trail_) trail_->on_applied(entry, key, applied, state_.store(), revision);
   if (parts_.quotas.is_on() && state_.store().current_revision() != revision) parts_.quotas.on_revision();
   if (parts_.quotas.is_on() && key.has_value()) parts_.quotas.release(*key);

@@ -134,7 +134,8 @@ class Replica {
   Trail last_trail_;
   bool keeps_applied_ = false;
   std::vector<AppliedEntry> applied_;
-  // No decision depends on trail_, last_trail_, keeps_applied_ and applied_.
+  std::uint64_t entry_work_bytes_ = 0;  ///< Of the entry that is being applied.
+  // No decision depends on trail_, last_trail_, keeps_applied_, applied_ and entry_work_bytes_.
   // It has no state: read_server_.
   METASTORE_FIELDS(state_, calls_, parts_, router_);
 };

@@ -422,6 +422,8 @@ void Hub::catch_up(mvcc::Holder pass, const mvcc::Store& store, const kv::Header
     if (begin <= rotation_) rotation_ = std::max(rotation_, last.next().next());
   };
   Revision end = cut_slice(store, begin);
+  // The other watchers of this pass would not have needed it yet.
+  scheduler_.report({watchers_.lagging().lower_bound({begin, 0})->second->stream, slice_.size() * Work::key_bytes});
   if (end < begin && end < current) {
     pass_over(begin);
     return surveys_.begin_lagging(store, begin);

@@ -103,6 +103,7 @@ class AccountingWriter {
   void write_load(const api::Load& load) {
     json_.number("requests", load.requests);
     json_.number("errors", load.errors);
+    json_.number("work_bytes", load.work_bytes);
     write_cost(load);
   }
 

@@ -101,10 +101,11 @@ struct Rate {
     errors += rate("errors");
     received += rate("received_bytes");
     sent += rate("sent_bytes");
+    work += rate("work_bytes");
     calls += number_of(row, "requests");
     microseconds += number_of(row, "time_us");
   }
-  std::uint64_t weight() const { return requests * 1'024 + received + sent; }
+  std::uint64_t weight() const { return requests * 1'024 + received + sent + work; }
   Cells cells(const std::string& name, const Rate& total) const {
     // Rounded up, so that a rare error shows.
     return {name,
@@ -120,6 +121,7 @@ struct Rate {
   std::uint64_t errors = 0;
   std::uint64_t received = 0;
   std::uint64_t sent = 0;
+  std::uint64_t work = 0;
   std::uint64_t calls = 0;
   std::uint64_t microseconds = 0;
 };

@@ -21,7 +21,7 @@ const alarming = (value, text) => h(value > 0 ? 'span.bad' : 'span.quiet', text)
 function loadColumns({total, window_us: windowUs}) {
   const aSecond = sum => sum / (windowUs / 1e6);
   // The order of the tables.
-  const weight = row => row.received_bytes + row.sent_bytes + 1024 * row.requests;
+  const weight = row => row.received_bytes + row.sent_bytes + row.work_bytes + 1024 * row.requests;
   return [
     ['Share', row => bar(weight(row) / weight(total))],
     ['Requests/s', row => rate(aSecond(row.requests)), 'number'],

@@ -48,6 +48,7 @@ struct Capacity {
   bool is_engine_behind = false;  ///< Large writes should wait, before they must be refused.
   Demand demand = {};
   std::span<const RequestId> executed = {};  ///< See Effects::executed.
+  std::span<const Work> work = {};
 };
 
 class ClientExecutor {

@@ -17,6 +17,7 @@
 #include "core/base/tagged.h"
 #include "core/base/time.h"
 #include "core/base/variant.h"
+#include "core/base/work.h"
 #include "core/mvcc/holds.h"
 #include "core/raft/types.h"
 #include "core/replica/boundary/health_report.h"
@@ -178,8 +179,9 @@ struct Effects {
   std::optional<AwayCause> away_cause;
   bool outvoted = false;            ///< A majority has another state. Store that first, for Recovered::is_outvoted.
   std::vector<RequestId> executed;  ///< Requests that are done, but whose responses are still to come.
+  std::vector<Work> work;
   bool operator==(const Effects&) const = default;
-  // No decision depends on log_lines, resignations, away_cause and executed.
+  // No decision depends on log_lines, resignations, away_cause, executed and work.
   // Left out, so that kept traces still have their digests: outvoted.
   METASTORE_FIELDS(log_writes, messages, replies, chunks, stream_ends, password_checks, checkpoint, image_steps,
                    backup_steps, defragment, fetches, peers, serve, leave, stop_as_corrupt, lost_record, log_loss,

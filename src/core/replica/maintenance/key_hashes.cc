@@ -64,6 +64,7 @@ void KeyHashes::produce(Effects& effects) {
       std::max(state_.config.limits.range_bytes_a_step, store.values().has_missing() ? 4 * small_answer_bytes : 0);
   calls_.scheduler.charge(cursor_.connection, bytes);
   if (!first.scan.go_on(store, bytes)) {
+    calls_.report_work(first.key, bytes);
     return state_.holds.hold(hash_holder, store.values(), first.scan.due());
   }
   results_.push_back(first.scan.result());

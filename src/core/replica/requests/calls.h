@@ -29,6 +29,10 @@ constexpr RequestId own_request;
 struct Calls {
   Calls(const Config& config, mvcc::Holds& holds, const Memory& memory);
 
+  /// Does nothing if the call has ended.
+  void report_work(Waiting::Key key, std::uint64_t bytes) {
+    if (const auto id = bytes >= Work::bytes_min ? waiting.find(key) : std::nullopt) scheduler.report({*id, bytes});
+  }
   /// Replies to the request behind `key`, unless it has been answered.
   void answer(Waiting::Key key, Variant<Bytes, ErrorCode> result, Effects& effects);
   /// Fails a unary call or ends a stream.

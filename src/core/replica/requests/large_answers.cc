@@ -21,10 +21,12 @@ constexpr std::uint64_t timed_answer_bytes = 131'072;
 void LargeAnswers::begin(const mvcc::Store& store, const Asker& asker, kv::Answer answer, Effects& effects) {
   const std::uint64_t granted_bytes = scheduler_.first_grant_bytes(asker.connection);
   // A small answer must not queue behind lists. Its caller counts the reply toward the budget of its own step.
-  std::uint64_t keys = std::min(small_answer_keys, limits_.range_keys_a_step);
+  const std::uint64_t given_keys = std::min(small_answer_keys, limits_.range_keys_a_step);
+  std::uint64_t keys = given_keys;
   const bool is_small =
       !answer.is_stream() && (granted_bytes == 0 || !answer.is_of_range()) && answer.measure(store, keys) &&
       (answer.message_bytes() <= scheduler_.reply_bytes_max(asker.connection) || answer.pinned() == mvcc::unpinned);
+  scheduler_.report({asker.id, (given_keys - keys) * Work::key_bytes});
   const auto shown = is_small && store.values().has_missing() ? answer.ahead(store) : std::vector<mvcc::Record>();
   if (is_small && !mvcc::is_any_missing(shown)) return effects.replies.push_back({asker.id, answer.whole(store)});
 
@@ -109,6 +111,7 @@ void LargeAnswers::advance(Found found, const mvcc::Store& store, std::uint64_t 
   }
   scheduler_.charge(sending.cursor.connection,
                     std::max(part.size(), (keys - left) * limits_.range_bytes_a_step / limits_.range_keys_a_step));
+  scheduler_.report({found->first, (keys - left) * Work::key_bytes});
   if (!part.bytes.empty()) {
     const bool is_finished = answer.is_finished();
     send(found, std::move(part), effects);
