@@ -21,7 +21,7 @@ console_files_lib = static_library('console_files', include_directories: root_in
 
 api_lib = static_library('api', schema_tables,
   'accounting/labels.cc', 'accounting/ledger.cc', 'accounting/rates.cc', 'accounting/tally.cc', 'calls/call_counts.cc',
-  'calls/call_table.cc',
+  'calls/call_table.cc', 'calls/logged_request.cc',
   'calls/log_queue.cc', 'calls/memory_budget.cc', 'calls/store_messages.cc',
   'client_connection.cc', 'evictions.cc', 'gateway.cc',
   'grpc/grpc.cc', 'grpc/gzip.cc', 'grpc/rpc.cc', 'http/http1_session.cc', 'http/http_message.cc', 'http/query.cc',

@@ -283,6 +283,15 @@ class LogLines(Case):
                          [grant[field] for field in ("role-name", "permission-name", "key", "range-end")])
         self.assertEqual(0o600, Path(member.directory, "a.log").stat().st_mode & 0o777)
 
+    def test_the_line_about_a_list_has_its_end_its_limit_and_its_order(self):
+        member = self.member("--log-level=debug").start()
+        for key in "a/", "a" * 5000:
+            self.http.call("kv/range", key=b64(key), range_end=b64("b"), limit=5, sort_order="DESCEND",
+                           sort_target="VALUE", keys_only=True)
+        rest = 'range_end:"b" limit:5 sort_order:DESCEND sort_target:VALUE keys_only:true'
+        self.assertEqual([f'key:"a/" {rest}', f'key:"{"a" * 256}"... {rest}'],
+                         [line["request content"] for line in lines_of(member.log(), "request stats")])
+
     def test_lines_about_slow_calls_have_a_cap(self):
         member = self.member("--warning-unary-request-duration=1ns").start()
         began = time.monotonic()

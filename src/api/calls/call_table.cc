@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "api/calls/logged_request.h"
 #include "api/calls/recount.h"
 #include "api/grpc/rpc.h"
 #include "core/base/assert.h"
@@ -16,30 +17,11 @@
 namespace metastore::api {
 namespace {
 
-constexpr std::size_t logged_key_bytes_max = 256;
 /// A slow processor checks a password with the default cost in this time.
 constexpr Duration login_work_max = Duration::milliseconds(100);
 
 bool may_be_read(kv::Method method) {
   return method == kv::Method::range || method == kv::Method::range_stream || method == kv::Method::txn;
-}
-
-/// One byte more than is logged, which shows that the key is longer. Requires: `key` is empty or lies in `request`.
-Bytes key_to_log(const Bytes& request, BytesView key) {
-  if (key.empty()) return {};
-  key = key.substr(0, logged_key_bytes_max + 1);
-  // A slice costs no allocation, but keeps the whole request in memory.
-  constexpr std::size_t sliced_bytes_max = 2'048;
-  if (request.size() > sliced_bytes_max) return Bytes::copy_of(key);
-  return request.slice(static_cast<std::size_t>(key.data() - request.data()), key.size());
-}
-
-std::string request_content(BytesView key) {
-  if (key.empty()) return {};
-  std::string text = "key:\"";
-  for (const char byte : to_notation(key.substr(0, logged_key_bytes_max)))
-    text += byte == '"' ? backslash_escape(byte) : std::string{byte};
-  return text + (key.size() > logged_key_bytes_max ? "\"..." : "\"");
 }
 
 }  // namespace
@@ -78,7 +60,7 @@ bool CallTable::submit(RequestId id, Bytes request, const port::Credentials& cre
   if (kv::has_keys(call.method)) {
     const BytesView key = kv::first_key(call.method, request.view());
     call.prefix = ledger_.prefix_of(key);
-    call.key = key_to_log(request, key);
+    call.logged = part_to_log(call.method, request, key);
   }
   // The console needs Status, which asks no other member.
   if (sends_away(*call.account) && call.method != kv::Method::status) {
@@ -343,7 +325,7 @@ void CallTable::log_call(const Call& call, Instant now) {
                {"response type", std::string(kv::path(call.method))},
                {"request size", std::uint64_t{call.received_bytes}},
                {"response size", call.sent_bytes},
-               {"request content", request_content(call.key.view())}}}});
+               {"request content", request_content(call.method, call.logged.view())}}}});
 }
 
 void CallTable::log_refusal(const Call& call, ErrorCode error, BytesView detail) {

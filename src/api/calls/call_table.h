@@ -146,7 +146,7 @@ class CallTable final : private port::Task {
     std::uint64_t sent_bytes = 0;
     Label client = {};
     Label prefix = {};
-    Bytes key = {};  ///< The start of the first key, for the log.
+    Bytes logged = {};  ///< See part_to_log().
   };
 
   /// A unary call that requires a leader, during an election. The replica itself holds such streams.
