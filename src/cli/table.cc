@@ -178,7 +178,7 @@ constexpr FlagRow page = output("report.html", "Where to write the page.");
 constexpr FlagRow print = {boolean, "print", "", "", "Print every input, effect and log line."};
 constexpr FlagRow no_oracles = {boolean, "no-oracles", "", "", "Only compare the effects, in less time and memory."};
 constexpr FlagRow from_time = {text, "from", "TIME", "", "Show nothing before this time: 2026-12-25T10:00:00Z, "
-    "2026-12-25T11:00:00+01:00 or 10:00:00. Here a time without a zone is UTC, as in the member's log."};
+    "11:00, '10:00 UTC' or 10m. A time without a zone is local."};
 constexpr FlagRow to_time = {text, "to", "TIME", "", "Show nothing after this time."};
 constexpr FlagRow run[] = {
     {boolean, "trace", "", "", "Print every input, effect, fault and response."},

@@ -1,6 +1,7 @@
 """`metastore-sim explain`, `--print` and the page of `merge`, on the traces of real members."""
 
 import concurrent.futures
+import datetime
 import http.client
 import itertools
 import json
@@ -12,6 +13,7 @@ import subprocess
 import threading
 import time
 import unittest
+import zoneinfo
 from pathlib import Path
 
 from tests.integration.http_client import HttpClient, b64
@@ -99,9 +101,9 @@ class OneMember(Case):
                          [sent, sent, [], sent, []])
         self.assertEqual(len(explain(self.trace, "--key", "app/", "--prefix")), 7)
         later = facts[3]["time"][:-1] + "999Z"
-        for first in facts[1]["time"], facts[1]["time"][11:-1]:
+        for first in facts[1]["time"], facts[1]["time"][11:]:
             self.assertEqual(explain(self.trace, "--key", "app/k", "--from", first, "--to", later), facts[1:4])
-        for first in facts[0]["time"][11:16], "1 day ago":
+        for first in facts[0]["time"][11:16] + " UTC", "1 day ago":
             self.assertEqual(explain(self.trace, "--key", "app/k", "--from", first, "--to", later), facts[:4])
         self.assertIn(f"revision 2: put app/k=one, by ann at {writer} through m1\n",
                       run(SIMULATOR, "explain", self.trace, "--key", "app/k"))
@@ -111,6 +113,20 @@ class OneMember(Case):
         for line in (f": put key=app/k value=one, from ann at {writer}\n", " to delete_range: revision=4 deleted=2\n",
                      " to watch: revision=2 events={kv={key=app/k create_revision=2 mod_revision=2 "):
             self.assertIn(line, printed)
+
+    def test_a_time_without_a_zone_is_local_and_an_empty_answer_shows_the_period(self):
+        self.start()
+        self.http.put_all(["k"])
+        self.server.terminate()
+        put, = explain(self.trace, "--key", "k")
+        local = datetime.datetime.fromisoformat(put["time"]).astimezone(zoneinfo.ZoneInfo("Asia/Kolkata"))
+
+        def ask(*words):
+            return run("env", "TZ=Asia/Kolkata", SIMULATOR, "explain", self.trace, "--key", "k", *words)
+        for form in "%H:%M:%S", "%Y-%m-%d %H:%M:%S":
+            self.assertIn("put k", ask("--from", local.strftime(form), "--to", local.strftime(form) + ".999999999"))
+        self.assertIn("about the time from 2020-01-02 10:00:00 +05:30 (2020-01-02T04:30:00.000000Z) to 2020-01-03 ",
+                      ask("--from", "2020-01-02 10:00", "--to", "2020-01-03"))
 
     def test_a_lease_has_its_keep_alives_its_gap_and_its_keys(self):
         server = self.start()

@@ -13,6 +13,7 @@
 #include "sim/tools/commands_posix.h"
 #include "sim/tools/results_posix.h"
 #include "sim/tools/scenes_posix.h"
+#include "tools/terminal/times_posix.h"
 
 namespace metastore::sim {
 namespace {
@@ -125,9 +126,21 @@ std::vector<explain::Fact> answer(const Asked& asked, explain::Window window, bo
   return hearing.ask(std::move(questions));
 }
 
-void print_text(const SideBySide& traces, const Hearing& hearing, const std::vector<explain::Fact>& facts) {
+/// Empty without --from and --to.
+std::string period_text(explain::Window window) {
+  const auto text = [](WallTime time, WallTime open) {
+    return time == open ? "" : tools::local_time_text(time) + " (" + explain::wall_text(time) + ")";
+  };
+  return tools::period_text(text(window.from, explain::Window().from), text(window.to, explain::Window().to));
+}
+
+void print_text(const SideBySide& traces, const Hearing& hearing, explain::Window window,
+                const std::vector<explain::Fact>& facts) {
   for (const explain::Fact& fact : facts) std::fputs(explain::lines_of(fact).c_str(), stdout);
-  std::puts(facts.empty() ? "Nothing in these recordings answers that.\n" : "");
+  if (facts.empty()) std::puts("Nothing in these recordings answers that.");
+  if (const std::string period = period_text(window); facts.empty() && !period.empty())
+    std::printf("The question was about the time %s.\n", period.c_str());
+  std::puts("");
   for (const auto& [trace, runs] : hearing.recorded()) {
     const Duration shift = traces.tracks()[trace - 1].replayer->shift();
     const std::string moved = shift > Duration() ? " (its clock is moved by +" + explain::span_text(shift) + ")" : "";
@@ -173,7 +186,7 @@ int explain_traces(const Options& options) {
   Scenes scenes(*traces);
   Hearing hearing(scenes);
   const std::vector<explain::Fact> facts = answer(asked, *window, options.writes_json, hearing);
-  options.writes_json ? print_json(*traces, hearing, facts) : print_text(*traces, hearing, facts);
+  options.writes_json ? print_json(*traces, hearing, facts) : print_text(*traces, hearing, *window, facts);
   int status = 0;
   for (const SideBySide::Track& track : traces->tracks()) {
     if (track.replayer->is_exact()) continue;

@@ -21,7 +21,10 @@ std::optional<StopAt> StopAt::parse(const std::string& text) {
   if (text.empty() || text == "assert") return StopAt();
   if (const auto event = parse_count(text)) return StopAt{.event = *event};
   if (const auto elapsed = cli::parse_period(text)) return StopAt{.elapsed = *elapsed};
-  if (const auto time = tools::parse_time(text)) return StopAt{.wall_time = *time};
+  // A time of day would need the trace's date.
+  const bool has_date = text.find('-') == 4;
+  if (const auto time = has_date ? tools::parse_typed_time(text, tools::wall_clock()) : std::nullopt)
+    return StopAt{.wall_time = *time};
   print_error(explain::shown(text) + " is not an event (1234), a time (12.5s, 2026-12-25T10:00:00Z) or 'assert'");
   return std::nullopt;
 }

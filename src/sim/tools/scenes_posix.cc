@@ -10,16 +10,11 @@ namespace {
 /// A turn that is later than this shows that the member did not run. Less is the usual noise of a busy machine.
 constexpr Duration frozen_min = Duration::milliseconds(50);
 
-/// A time of day is in UTC, and means the one that is nearest to `near`. An age such as `10m` counts from now.
+/// A time of day means the one that is nearest to `near`. An age such as `10m` counts from now.
 std::optional<WallTime> parse_time_near(const std::string& text, WallTime near) {
-  if (const auto time = tools::parse_time(text)) return time;
-  const WallTime now = tools::wall_clock();
-  if (!text.contains(':') && !text.contains('-')) return tools::parse_typed_time(text, now);
-  const auto time =
-      tools::parse_typed_time(explain::wall_text(near).substr(0, 11) + text + (text.ends_with('Z') ? "" : "Z"), now);
-  if (!time) return std::nullopt;
-  const Duration day = Duration::seconds(86'400);
-  return *time - day * (*time - near > day / 2 ? 1 : near - *time > day / 2 ? -1 : 0);
+  const bool is_time_of_day = text.find(':') <= 2;
+  // Such a time is the last one before the given moment.
+  return tools::parse_typed_time(text, is_time_of_day ? near - Duration::seconds(-12 * 3'600) : tools::wall_clock());
 }
 
 }  // namespace
@@ -32,7 +27,7 @@ std::optional<explain::Window> Scenes::window(const Options& options, WallTime n
     const auto time = parse_time_near(given->second, near);
     if (!time) {
       print_error(std::string(name) + " " + explain::shown(given->second) +
-                  " is not a time such as 2026-12-25T10:00:00Z, 2026-12-25T11:00:00+01:00, 10:00 (UTC) or 10m");
+                  " is not a time such as 2026-12-25T10:00:00Z, 11:00 (local), '10:00 UTC' or 10m");
       return std::nullopt;
     }
     *end = *time;

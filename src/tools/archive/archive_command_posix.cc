@@ -211,10 +211,13 @@ class ArchiveReading {
   }
 
   StorageStatus show_log() {
+    bool is_empty = true;
     for (History* history : chosen_) {
       if (chosen_.size() > 1 && !command_.writes_json) print({heading(history)});
       const auto show = [&](const archive::Replay& replay, const archive::Entry& entry) {
-        std::fputs(changes_text(replay.state().store(), entry, command_, number_of(history)).c_str(), stdout);
+        const std::string text = changes_text(replay.state().store(), entry, command_, number_of(history));
+        is_empty = is_empty && text.empty();
+        std::fputs(text.c_str(), stdout);
       };
       if (const auto status = archive::visit_revisions(*history, command_.from, command_.to, workplace(), show);
           !status)
@@ -230,6 +233,12 @@ class ArchiveReading {
                      spans_text(*history).c_str());
       }
     }
+    const auto time_of = [](const archive::Target& target) {
+      return target.kind == archive::Target::Kind::time ? local_time_text({target.value}) : "";
+    };
+    if (const std::string period = period_text(time_of(command_.from), time_of(command_.to));
+        is_empty && !period.empty())
+      std::fprintf(stderr, "No such change was found %s.\n", period.c_str());
     return Done{};
   }
 

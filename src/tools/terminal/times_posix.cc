@@ -99,11 +99,6 @@ WallTime wall_clock() {
   return {std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count()};
 }
 
-std::optional<WallTime> parse_time(std::string_view text) {
-  const auto time = parse_as(absl::RFC3339_full, absl::StrReplaceAll(std::string(text), {{" ", "T"}, {",", "."}}));
-  return time ? wall_time_of(*time) : std::nullopt;
-}
-
 std::optional<WallTime> parse_typed_time(std::string_view typed, WallTime wall_now) {
   const absl::Time now = absl::FromUnixNanos(wall_now.unix_nanoseconds);
   std::string text = absl::AsciiStrToLower(std::string(typed));
@@ -123,6 +118,11 @@ std::optional<WallTime> parse_typed_time(std::string_view typed, WallTime wall_n
 
 std::string local_time_text(WallTime time) {
   return absl::FormatTime("%Y-%m-%d %H:%M:%S %Ez", absl::FromUnixNanos(time.unix_nanoseconds), absl::LocalTimeZone());
+}
+
+std::string period_text(const std::string& from, const std::string& to) {
+  if (from.empty() || to.empty()) return !from.empty() ? "from " + from + " on" : !to.empty() ? "up to " + to : "";
+  return "from " + from + " to " + to;
 }
 
 }  // namespace metastore::tools
