@@ -218,15 +218,18 @@ constexpr FlagRow compare[] = {
     results};
 constexpr FlagRow explain[] = {
     {text, "key", "KEY", "", "Each change with its revision, user and address; which watchers were sent it, and when. "
-     "Here KEY is literal, without \\xNN.", {}, "Questions"},
+     "Failed comparisons and refused writes too. Here KEY is literal, without \\xNN.", {}, "Questions"},
     {text, "lease", "ID", "",
      "The grant, keep-alives, gaps, leader changes, expiry and keys. ID as etcdctl prints it."},
+    {text, "lock", "NAME", "",
+     "Who held this lock or led this election, who waited, why each lost it, and what it wrote afterwards."},
+    {text, "client", "CLIENT", "", "Each call of this user, host or host:port, with its response. With --watch or "
+     "--slower-than, it only narrows that question."},
     {optional_text, "watch", "[WHAT]", "", "Each watcher: created, lagging, sent, canceled and why. WHAT is a key or a "
      "client; --key or --client can replace it. The next word is WHAT unless it is a flag. The default is all."},
     {text, "slower-than", "DURATION", "", "Each request that took longer, and where it waited."},
     {boolean, "elections", "", "", "Each leader change, with its cause."},
     {boolean, "prefix", "", "", "Take the key as a prefix. As in etcdctl, this flag has no value.", {}, "Flags"},
-    {text, "client", "CLIENT", "", "With --watch or --slower-than: only this user, host or host:port."},
     from_time, to_time};
 constexpr FlagRow replay[] = {
     {text, "until", "WHEN", "", "Stop after an event (1234), at a time of the trace (12.5s) or of the member's log "
@@ -342,7 +345,7 @@ constexpr CommandRow commands[] = {
      "Exit status: 0 if the runs are equal, 1 if they differ, 2 for a bad command line.",
      "PROGRAM compare --seed 5 --profile single --with other/metastore-sim", {one_run, drawing, compare}},
 
-    {both, "explain", "DIR...", "QUESTION", "Explain a key, a lease, a watch, slow requests or elections from traces.",
+    {both, "explain", "DIR...", "QUESTION", "Explain a key, lease, lock, client, watch, delay or election from traces.",
      "DIR is a kept trace, or the data directory or --trace-dir of a member, running or stopped. Each member records "
      "only its own clients, so give the traces of all members. Ask one question, and give each flag once.\n"
      "Exit status: 0 for a result, even an empty one; 1 if a trace is damaged or does not replay with this build, so "

@@ -1,7 +1,9 @@
 #include "explain/key_question.h"
 
 #include <algorithm>
+#include <iterator>
 
+#include "explain/failed_writes.h"
 #include "explain/texts.h"
 #include "explain/turn_text.h"
 #include "recorder/block_reader.h"
@@ -57,6 +59,8 @@ void KeyQuestion::see(const Scene& scene) {
   for (const Dialogue::Applied& one : applied) on_applied(scene, one);
   for (const Dialogue::Line& line : scene.dialogue->lines()) {
     if (line.watch != nullptr && line.kind != Dialogue::Line::Kind::asked) on_watch(scene, line);
+    if (auto failure = window_.contains(scene.at.wall) ? failed_write(scene, line, keys_) : std::nullopt)
+      failures_.push_back(*std::move(failure));
   }
 }
 
@@ -223,6 +227,8 @@ std::vector<Fact> KeyQuestion::answer() {
     }
     facts_.push_back(std::move(change.fact));
   }
+  // Within a turn, a failure follows the change that has caused it.
+  std::ranges::move(failures_, std::back_inserter(facts_));
   sort_by_time(facts_);
   return std::move(facts_);
 }

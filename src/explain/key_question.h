@@ -1,4 +1,5 @@
-// `explain --key`: each change of some keys, its author, and which watchers were sent it or were not.
+// `explain --key`: each change of some keys, its author, and which watchers were sent it or were not. It also has the
+// writes that have failed.
 #ifndef METASTORE_EXPLAIN_KEY_QUESTION_H_
 #define METASTORE_EXPLAIN_KEY_QUESTION_H_
 
@@ -75,6 +76,7 @@ class KeyQuestion {
   std::map<ChangeId, Change> changes_;
   std::vector<Watcher> watchers_;
   std::vector<Stretch> stretches_;
+  std::vector<Fact> failures_;
   std::vector<Fact> facts_;
 };
 

@@ -1,6 +1,7 @@
 """`metastore-sim explain`, `--print` and the page of `merge`, on the traces of real members."""
 
 import concurrent.futures
+import contextlib
 import datetime
 import http.client
 import itertools
@@ -50,6 +51,23 @@ def address_of(connection):
     return "{}:{}".format(*connection.sock.getsockname())
 
 
+def take(client, key, lease):
+    """Asks for a lock as etcd's libraries do."""
+    return client.call("kv/txn", compare=[{"key": b64(key), "target": "CREATE", "create_revision": 0}],
+                       success=[{"request_put": {"key": b64(key), "lease": lease}}]).get("succeeded", False)
+
+
+class Connection(http.client.HTTPConnection):
+    """One client, whose calls all have one address."""
+
+    def call(self, route, **fields):
+        self.request("POST", "/v3/" + route, json.dumps(fields))
+        response = self.getresponse()
+        body = response.read()
+        assert response.status == 200, body
+        return json.loads(body)
+
+
 class Case(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(temporary_directory(prefix="metastore-explain-")))
@@ -91,6 +109,9 @@ class OneMember(Case):
         ctl(server, root, "lease", "revoke", lease)
         server.terminate()
         facts = explain(self.trace, "--key", "app/k")
+        failed = facts.pop(1)
+        self.assertEqual(picked([failed], "kind", "revision", "user"), [("comparison_failed", 2, "root")])
+        self.assertIn("value of key app/k = other, by root at ", failed["text"])
         self.assertEqual(picked(facts, "revision", "kind", "value", "cause", "user", "lease"), [
             (2, "put", "one", "request", "ann", None), (3, "put", "two", "txn", "ann", None),
             (4, "delete", None, "range", "root", None), (5, "put", "three", "request", "ann", lease),
@@ -99,12 +120,13 @@ class OneMember(Case):
         sent = [("sent", "ann", watcher)]
         self.assertEqual([picked(fact["details"], "kind", "user", "address") for fact in facts],
                          [sent, sent, [], sent, []])
-        self.assertEqual(len(explain(self.trace, "--key", "app/", "--prefix")), 7)
+        self.assertEqual(len(explain(self.trace, "--key", "app/", "--prefix")), 8)
         later = facts[3]["time"][:-1] + "999Z"
         for first in facts[1]["time"], facts[1]["time"][11:]:
             self.assertEqual(explain(self.trace, "--key", "app/k", "--from", first, "--to", later), facts[1:4])
         for first in facts[0]["time"][11:16] + " UTC", "1 day ago":
-            self.assertEqual(explain(self.trace, "--key", "app/k", "--from", first, "--to", later), facts[:4])
+            self.assertEqual(explain(self.trace, "--key", "app/k", "--from", first, "--to", later),
+                             [facts[0], failed, *facts[1:4]])
         self.assertIn(f"revision 2: put app/k=one, by ann at {writer} through m1\n",
                       run(SIMULATOR, "explain", self.trace, "--key", "app/k"))
         self.assertEqual(picked(explain(self.trace, "--lease", lease), "kind", "user"),
@@ -113,6 +135,46 @@ class OneMember(Case):
         for line in (f": put key=app/k value=one, from ann at {writer}\n", " to delete_range: revision=4 deleted=2\n",
                      " to watch: revision=2 events={kv={key=app/k create_revision=2 mod_revision=2 "):
             self.assertIn(line, printed)
+
+    def test_a_key_has_its_refused_writes_and_a_client_has_its_calls(self):
+        self.start()
+        ann = self.http.enable_auth("app/")
+        self.watch(self.server, "app/k", ann)
+        for route, body, status in [("kv/put", {"key": b64("app/k"), "value": b64("one")}, 200),
+                                    ("kv/put", {"key": b64("app/k"), "lease": 7}, 404),
+                                    ("kv/deleterange", {"key": b64("a"), "range_end": b64("z")}, 403),
+                                    ("kv/put", {"key": b64("other")}, 403),
+                                    ("kv/range", {"key": b64("app/k"), "revision": 99}, 400)]:
+            self.assertEqual(self.http.attempt(route, body, ann)[0], status)
+        ctl(self.server, "--user=root:pass:word", "put", "app/l", "v")
+        self.server.terminate()
+        self.assertEqual(picked(explain(self.trace, "--key", "app/k"), "kind", "user", "error"), [
+            ("put", "ann", None), ("refused", "ann", "etcdserver: requested lease not found"),
+            ("refused", "ann", "etcdserver: permission denied")])
+        stream, *calls = explain(self.trace, "--client", "ann")
+        self.assertEqual(picked(stream["details"], "kind", "responses"), [("asked", None), ("ended", 2)])
+        self.assertEqual([(call["method"], "error" in call) for call in calls],
+                         [("put", False), ("put", True), ("delete_range", True), ("put", True), ("range", True)])
+        self.assertRegex(calls[0]["text"], r"^ann at \S+: put key=app/k value=one; it gets, after \S+: revision=2$")
+        self.assertEqual(explain(self.trace, "--client", calls[1]["address"]), calls[1:2])
+        self.assertEqual(explain(self.trace, "--client", "ann", "--from", calls[4]["time"]), [
+            stream | {"details": stream["details"][1:]}, calls[4]])
+        everything = run(SIMULATOR, "explain", self.trace, "--client", calls[0]["address"].rpartition(":")[0])
+        self.assertIn("authenticate name=ann", everything)
+        for secret in "pass:word", ann["Authorization"], "$2a$":
+            self.assertNotIn(secret, everything)
+
+    def test_a_lock_of_one_key_is_taken_over_by_another_lease(self):
+        self.start()
+        for lease in 1, 2:
+            self.http.call("lease/grant", ID=lease, TTL=600)
+        self.assertEqual([take(self.http, "leader", lease) for lease in (1, 2, 1)], [True, False, False])
+        for lease in 1, 2:
+            self.http.call("kv/put", key=b64("leader"), lease=lease)
+        self.http.put_all(["leader2"])
+        self.server.terminate()
+        self.assertEqual(picked(explain(self.trace, "--lock", "leader"), "kind", "revision", "cause"), [
+            ("holds", 2, None), ("acquired_again", 2, None), ("lost", 4, "overwritten"), ("holds", 4, None)])
 
     def test_a_time_without_a_zone_is_local_and_an_empty_answer_shows_the_period(self):
         self.start()
@@ -355,6 +417,46 @@ class Elections(Case):
         read, = (fact for fact in explain(*traces, "--slower-than", "1us", "--client", reader) if "method" in fact)
         self.assertGreater(read["quorum_us"], read["disk_us"] + read["client_us"])
         return traces, elections, second, lease
+
+
+class Locks(Case):
+    def test_a_lock_has_its_holders_their_losses_and_their_later_writes(self):
+        members = self.enterContext(Cluster(METASTORE)).members
+        first, second, third = (self.enterContext(contextlib.closing(Connection(member.endpoint, timeout=60)))
+                                for member in members)
+        for lease, client in enumerate((first, second, third), 1):
+            client.call("lease/grant", ID=lease, TTL=600)
+        first.call("lock/lock", name=b64("job"), lease=1)
+        first.call("kv/put", key=b64("result"), value=b64("in time"))
+        first.call("lock/lock", name=b64("job"), lease=1)
+        take(second, "job/2", 2)
+        take(third, "job/3", 3)
+        third.call("kv/deleterange", key=b64("job/3"))
+        third.call("lease/revoke", ID=1)
+        first.call("kv/put", key=b64("result"), value=b64("too late"))
+        third.call("kv/put", key=b64("result"), value=b64("never held"))
+        second.call("kv/put", key=b64("result"), value=b64("rightful"))
+        second.call("lock/unlock", key=b64("job/2"))
+        first.call("lease/grant", ID=4, TTL=2)
+        first.call("election/campaign", name=b64("job"), lease=4)
+        wait_until(lambda: "kvs" not in second.call("kv/range", key=b64("job/4")))
+        one, two, three = map(address_of, (first, second, third))
+        for member in members:
+            member.terminate()
+        traces = [member.data_directory for member in members]
+        facts = explain(*traces, "--lock", "job")
+        self.assertEqual(picked(facts, "kind", "key", "address", "cause"), [
+            ("holds", "job/1", one, None), ("acquired_again", "job/1", one, None), ("waits", "job/2", two, None),
+            ("waits", "job/3", three, None), ("left", "job/3", three, "deleted"),
+            ("lost", "job/1", one, "lease_revoked"), ("holds", "job/2", two, None), ("lost", "job/2", two, "deleted"),
+            ("holds", "job/4", one, None), ("lost", "job/4", one, "lease_expired")])
+        self.assertIn(f"is revoked by {three} through m3", facts[5]["text"])
+        late, = (detail for fact in facts for detail in fact["details"])
+        self.assertEqual((facts[5]["details"], late["holder"], late["address"]), ([late], "job/2", one))
+        self.assertIn("too late", late["text"])
+        self.assertEqual(explain(*traces, "--lock", "job/"), facts)
+        self.assertEqual(picked(explain(*traces, "--lock", "job", "--from", facts[8]["time"]), "key"), [("job/4",)] * 2)
+        self.assertEqual(picked(explain(traces[1], "--lock", "job"), "kind"), picked(facts, "kind"))
 
 
 class ThreeMembers(Elections):

@@ -4,8 +4,10 @@
 #include "api/calls/store_messages.h"
 #include "core/base/integer.h"
 #include "core/base/text.h"
+#include "explain/client_question.h"
 #include "explain/key_question.h"
 #include "explain/lease_question.h"
+#include "explain/lock_question.h"
 #include "explain/slow_question.h"
 #include "explain/texts.h"
 #include "explain/watch_question.h"
@@ -45,21 +47,24 @@ class Asked {
   /// How long before --from the replay must begin: for the requests that are under way then, for the cause of an
   /// election or the last keep-alive, and for the error of the members' clocks.
   Duration lead(std::size_t traces) const {
-    if (has("--lease") || has("--elections") || has("--slower-than"))
+    if (has("--lease") || has("--lock") || has("--elections") || has("--slower-than"))
       return Duration::seconds(60) + cli::parse_period(value("--slower-than")).value_or(Duration());
     return Duration::seconds(traces > 1 ? 10 : 1);
   }
   /// Empty if the options make one question.
   std::string mistake() const {
     const bool asks_key = has("--key") && !has("--watch");
-    const int questions = asks_key + has("--lease") + has("--watch") + has("--slower-than") + has("--elections");
+    const bool asks_client = has("--client") && !has("--watch") && !has("--slower-than");
+    const int questions = asks_key + asks_client + has("--lease") + has("--lock") + has("--watch") +
+                          has("--slower-than") + has("--elections");
     if (has("--prefix") && !has("--key") && !has("--watch"))
       return "--prefix goes with --key or --watch, as in --key services/ --prefix";
-    if (questions != 1) return "explain takes one question: --key, --lease, --watch, --slower-than or --elections";
+    if (questions != 1)
+      return "explain takes one question: --key, --lease, --lock, --client, --watch, --slower-than or --elections";
     if (has("--key") && !value("--watch").empty()) return "give the key after --watch or after --key, not after both";
     if (has("--key") && !keys("--key")) return "--key is empty; with --prefix, that means all keys";
-    if (has("--client") && !has("--watch") && !has("--slower-than"))
-      return "--client goes with --watch or --slower-than";
+    if (asks_client && value("--client").empty()) return "--client is empty; give a user, a host or host:port";
+    if (has("--lock") && value("--lock").empty()) return "--lock is empty; give the name of a lock or an election";
     if (has("--lease") && leases().empty())
       return "--lease " + explain::shown(value("--lease")) + " is not the id of a lease, such as 694d77aa9e38260f";
     if (has("--slower-than") && !cli::parse_period(value("--slower-than")))
@@ -121,6 +126,10 @@ std::vector<explain::Fact> answer(const Asked& asked, explain::Window window, bo
     return hearing.ask<explain::KeyQuestion>({explain::KeyQuestion(*asked.keys("--key"), window, !as_json)});
   if (const auto limit = cli::parse_period(asked.value("--slower-than")))
     return hearing.ask<explain::SlowQuestion>({explain::SlowQuestion(*limit, asked.value("--client"), window)});
+  if (asked.has("--lock"))
+    return hearing.ask<explain::LockQuestion>({explain::LockQuestion(asked.value("--lock"), window)});
+  if (asked.has("--client"))
+    return hearing.ask<explain::ClientQuestion>({explain::ClientQuestion(asked.value("--client"), window, !as_json)});
   std::vector<explain::LeaseQuestion> questions;
   for (const LeaseId id : asked.leases()) questions.emplace_back(id, window);
   return hearing.ask(std::move(questions));

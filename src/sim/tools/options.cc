@@ -101,7 +101,7 @@ void read_trace_flags(cli::Arguments& flags, Options& options) {
     if (flags.has(name) && options.follows) flags.refuse(std::string("--") + name + " does not work with --follow");
   }
   options.faults_path = path_flag(flags, "faults");
-  for (const char* name : {"key", "lease", "watch", "slower-than", "client", "from", "to"}) {
+  for (const char* name : {"key", "lease", "lock", "watch", "slower-than", "client", "from", "to"}) {
     flags.demand(flags.all(name).size() <= 1, name, "given only once");
     if (flags.has(name)) options.asked.emplace(std::string("--") + name, flags.text(name));
   }
