@@ -5,9 +5,11 @@ Each command runs once, in a Job that has a member's image, user and volumes. Fi
 
 import argparse
 import contextlib
+import datetime
 import hashlib
 import json
 import os
+import re
 import shlex
 import signal
 import subprocess
@@ -337,13 +339,30 @@ def backups(release: Release, options: argparse.Namespace) -> None:
                 check_hash(part)
 
 
+def with_zone(point: str) -> str:
+    """A time without a zone is local to the operator, and the pod has UTC."""
+    point = point.strip()
+    if re.fullmatch(r"\d{4}-\d\d-\d\d([T ][\d:.]+)?", point):
+        moment = datetime.datetime.fromisoformat(point)
+        point, moments = moment.isoformat(), [moment, moment.replace(fold=1)]
+    elif re.fullmatch(r"(?i)(today |yesterday )? *\d+:[\d:.]+", point):
+        moments = [datetime.datetime.now() - datetime.timedelta(days) for days in (0, 2)]
+    else:
+        return point
+    zone, *others = {moment.astimezone().isoformat()[-6:] for moment in moments}
+    if others:
+        raise Failure(f"the clocks have changed near {point}; add its zone, such as {zone}")
+    return point + zone
+
+
 def export(release: Release, options: argparse.Namespace) -> None:
     archive = release.flag("archive-dir", options.pod)
     if not archive:
         raise Failure("this release has no archive")
+    point = with_zone(options.to)
     with complete(options.file) as part, release.job(options.pod) as job:
         history = [f"--history={options.history}"] if options.history else []
-        report = job.run("archive", "export", archive, f"--to={options.to}", *history, SNAPSHOT, stdout=subprocess.PIPE)
+        report = job.run("archive", "export", archive, f"--to={point}", *history, SNAPSHOT, stdout=subprocess.PIPE)
         # The other lines say how to restore without the chart.
         say(report.decode().splitlines()[0])
         job.download(SNAPSHOT, part)
@@ -413,7 +432,7 @@ def parse_arguments() -> argparse.Namespace:
     command.add_argument("--data-dir", default=DATA, help=f"such as {DATA}.former-1; no member stops for that")
     command = add(export, "save a point of a member's archive as a snapshot")
     command.add_argument("file", type=Path)
-    command.add_argument("--to", required=True, help="a revision, latest, or a time; the default zone is UTC")
+    command.add_argument("--to", required=True, help="a revision, latest, or a time; the default zone is local")
     command.add_argument("--history", help="as for metastore archive export")
     command = add(recording, "fetch a member's current trace and its kept traces into a new directory")
     command.add_argument("directory", type=Path)
