@@ -51,6 +51,7 @@
 #include "storage/recovery.h"
 #include "tools/archive/archive_command_posix.h"
 #include "tools/backup/backup_commands_posix.h"
+#include "tools/doctor/doctor_command_asio.h"
 #include "tools/pod_command_posix.h"
 #include "tools/preflight_asio.h"
 #include "tools/simulator_posix.h"
@@ -484,9 +485,11 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
 
 /// The commands of cli/table.cc that need only their arguments, by their first word.
 constexpr std::pair<std::string_view, Exit (*)(cli::Arguments&)> tool_commands[] = {
-    {"archive", tools::run_archive_command}, {"migrate", tools::run_backup_command},  {"pod", tools::run_pod_command},
-    {"revert", tools::run_backup_command},   {"snapshot", tools::run_backup_command}, {"top", tools::run_top_command},
-    {"trace", tools::run_trace_command},     {"undo", tools::undo::run_command},      {"wal", tools::run_wal_command}};
+    {"archive", tools::run_archive_command}, {"doctor", tools::doctor::run_command},
+    {"migrate", tools::run_backup_command},  {"pod", tools::run_pod_command},
+    {"revert", tools::run_backup_command},   {"snapshot", tools::run_backup_command},
+    {"top", tools::run_top_command},         {"trace", tools::run_trace_command},
+    {"undo", tools::undo::run_command},      {"wal", tools::run_wal_command}};
 
 int run_program(int argc, char** argv) {
   obey_signals_as_process_1();
@@ -506,8 +509,11 @@ int run_program(int argc, char** argv) {
   if (flags && !flags.value().config_file.empty()) flags = read_config_file(flags.value());
   if (!flags) return leave(flags.error());
   if (const auto chosen = choose_data_directory(flags.value()); !chosen) return leave(cli::failed(chosen.error()));
-  const auto configuration = configure(flags.value(), usable_memory_bytes(), default_host);
+  const std::uint64_t memory_bytes = usable_memory_bytes();
+  auto configuration = configure(flags.value(), memory_bytes, default_host);
   if (!configuration) return leave(configuration.error());
+  configuration.value().member.setup =
+      setup_of(flags.value(), configuration.value(), memory_bytes < machine_memory_bytes());
   if (command.name.empty()) return serve(configuration.value(), environment);
   return leave(tools::run_preflight(configuration.value(), arguments.value().writes_json()));
 }

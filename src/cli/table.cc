@@ -125,6 +125,8 @@ constexpr FlagRow top[] = {
     {text, "prefix", "PREFIX", "",
      "Show the largest children of this prefix instead. Here %XX stands for a byte, and \\xNN does not.", etcdctl},
     write_out("table|simple|json", "Output format. json prints once.", etcdctl)};
+constexpr FlagRow doctor[] = {
+    {period, "max-backup-age", "DURATION", "26h", "It is a problem if no member has served a backup for so long."}};
 /// These have no variables, so the environment cannot make an undo write.
 constexpr FlagRow undo[] = {
     {text, "prefix", "PREFIX", "",
@@ -266,6 +268,11 @@ constexpr CommandRow commands[] = {
      "It also shows which watchers lag and where slow requests wait. The load of several endpoints is added up. With "
      "authentication, the user needs the role root. Every flag here has an ETCDCTL_ variable.",
      "PROGRAM top --cluster\nPROGRAM top --prefix /registry/ -w json", {top, connection}},
+    {server, "doctor", "", "", "Check whether a running cluster is set up well.",
+     "It compares all members with each other and with the production checklist. It only reads, and needs no quorum. "
+     "With authentication, the user needs the role root.\n"
+     "Exit status: 0 if there is at most advice; 1 for a problem, or if a member could not be checked.",
+     "PROGRAM doctor", {doctor, json, connection}},
     {server, "undo", "", "(--prefix PREFIX | --pattern PATTERN | --namespace NAME)",
      "Bring deleted keys of a running cluster back.",
      "It reads the keys from the store's history, a snapshot file or an archive. It shows the difference, and writes "

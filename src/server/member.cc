@@ -137,6 +137,7 @@ LocalMember::LocalMember(const MemberOptions& options, MemberPorts ports)
       metrics_detail_(options.metrics_detail),
       heaviest_metrics_(options.tuning.heaviest_metrics),
       gates_(options.tuning.gates),
+      setup_(options.setup),
       limit_log_(options.sessions.limits, ports_.loop, ports_.logger),
       host_(ports_.loop, {options.tuning.slow_apply, options.config.heartbeat_interval}),
       retirement_(options,
@@ -431,7 +432,9 @@ port::Versions LocalMember::versions() const {
 std::string LocalMember::debug_variables() const { return debug_variables_text(id_, replica(), ports_.process); }
 
 AccountingSources LocalMember::accounting_sources() const {
-  return {replica(), *peers_.link, gateway_.calls(), gateway_.connections(), ports_.loop.now(), ports_.loop.wall_now()};
+  return {replica(),         *peers_.link,           gateway_.calls(),        gateway_.connections(),
+          ports_.loop.now(), ports_.loop.wall_now(), gateway_.serves_since(), setup_,
+          metrics_sources()};
 }
 
 Result<std::string> LocalMember::accounting(const port::AccountingQuery& query,
@@ -449,30 +452,33 @@ port::Waits LocalMember::waits(port::Awaited awaited, Instant began, Instant now
 
 std::string LocalMember::metrics() const {
   const std::string heaviest = heaviest_metrics_ > 0 ? heaviest_metrics(accounting_sources(), heaviest_metrics_) : "";
+  return metrics_text(metrics_sources()) + heaviest;
+}
+
+MetricsSources LocalMember::metrics_sources() const {
   std::optional<WallTime> compacted_at;
   if (const auto instant = replica().metrics().counts.compacted_at) {
     const Duration ago = ports_.loop.now() - *instant;
     compacted_at = WallTime{ports_.loop.wall_now().unix_nanoseconds - ago.nanoseconds()};
   }
-  return metrics_text({.member = id_,
-                       .replica = replica(),
-                       .calls = gateway_.call_counts(),
-                       .pages = gateway_.page_counts(),
-                       .limits = limit_log_,
-                       .turns = host_.times(),
-                       .recorded = host_.recorded(),
-                       .peers = *peers_.link,
-                       .gates = gates_,
-                       .log = log_store_.get(),
-                       .checkpointer = checkpointer_.get(),
-                       .scrub = scrub_.get(),
-                       .archiver = archiver_.get(),
-                       .process = ports_.process,
-                       .client_tls = ports_.client_tls,
-                       .peer_tls = ports_.peer_tls,
-                       .compacted_at = compacted_at,
-                       .detail = metrics_detail_}) +
-         heaviest;
+  return {.member = id_,
+          .replica = replica(),
+          .calls = gateway_.call_counts(),
+          .pages = gateway_.page_counts(),
+          .limits = limit_log_,
+          .turns = host_.times(),
+          .recorded = host_.recorded(),
+          .peers = *peers_.link,
+          .gates = gates_,
+          .log = log_store_.get(),
+          .checkpointer = checkpointer_.get(),
+          .scrub = scrub_.get(),
+          .archiver = archiver_.get(),
+          .process = ports_.process,
+          .client_tls = ports_.client_tls,
+          .peer_tls = ports_.peer_tls,
+          .compacted_at = compacted_at,
+          .detail = metrics_detail_};
 }
 
 void LocalMember::PeerForwarder::on_accepted(std::unique_ptr<port::Connection> connection) {

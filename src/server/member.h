@@ -146,11 +146,13 @@ class LocalMember final : private port::MemberFacts {
   std::string user_of(const port::Credentials& credentials) const override;
   port::Waits waits(port::Awaited awaited, Instant began, Instant now) const override;
   AccountingSources accounting_sources() const;
+  MetricsSources metrics_sources() const;
 
   MemberPorts ports_;
   const MetricsDetail metrics_detail_;
   const std::size_t heaviest_metrics_;
   const FeatureGates gates_;
+  const Setup setup_;
   MemberId id_;
   LimitLog limit_log_;
   Host host_;

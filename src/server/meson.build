@@ -1,7 +1,8 @@
 # The simulator runs the same member over its own ports.
 member_deps = [api_dep, replica_dep, login_dep, peer_dep, archive_dep]
 member_lib = static_library('member',
-  'member.cc', 'memory_meter.cc', 'shutdown.cc', 'accounting/pages.cc', 'logging/limit_log.cc', 'logging/log_lines.cc',
+  'member.cc', 'memory_meter.cc', 'shutdown.cc', 'accounting/pages.cc', 'accounting/setup_page.cc',
+  'logging/limit_log.cc', 'logging/log_lines.cc',
   'metrics/constant_metrics.cc', 'metrics/debug_variables.cc', 'metrics/metrics.cc', 'metrics/metrics_page.cc',
   'startup/bootstrap.cc', 'startup/directory.cc', 'startup/retirement.cc', 'startup/rules.cc', 'startup/startup.cc',
   include_directories: root_inc, dependencies: [member_deps, cold_dep])
@@ -24,7 +25,8 @@ if part != 'pure'
     'flags/feature_gates.cc', 'flags/flags.cc', 'flags/former_flags.cc', 'flags/initial_cluster.cc',
     'flags/log_flags.cc', 'flags/tls_flags.cc', 'flags/tuning_flags.cc', 'flags/yaml_settings.cc',
     'logging/log_file_posix.cc', 'logging/log_posix.cc', 'process/init_system_posix.cc', 'process/process_posix.cc',
-    'flags/default_directory_posix.cc', 'flags/quota_flags.cc', 'logging/log_queue.cc', 'takeover/drift.cc',
+    'flags/default_directory_posix.cc', 'flags/quota_flags.cc', 'flags/setup.cc',
+    'logging/log_queue.cc', 'takeover/drift.cc',
     link_with: [build_version_lib, exit_lib],
     include_directories: root_inc, dependencies: [replica_dep, threads_dep, yaml_dep, zlib_dep, cold_dep])
   server_dep = declare_dependency(link_with: server_lib, dependencies: [cli_dep, member_dep, storage_posix_dep])

@@ -36,6 +36,8 @@ class Checkpointer final : public port::CheckpointExecutor, private port::Job {
   /// Whether a snapshot is being written, which may then replace the rows.
   bool is_staging() const { return staging_.is_busy; }
 
+  /// As in the last DiskMeasured, or ample_disk_bytes before the first one.
+  std::uint64_t room_bytes() const { return reported_room_bytes_; }
   /// How long each checkpoint took to become durable.
   const DiskDurations& write_nanoseconds() const { return write_nanoseconds_; }
 

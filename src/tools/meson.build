@@ -5,7 +5,8 @@ times_lib = static_library('times', 'terminal/times_posix.cc',
 if part != 'pure'
   # The parts that unit tests cover.
   tools_lib = static_library('tools',
-    'archive/archive_flags_posix.cc', 'archive/archive_text.cc', 'client/client_flags.cc',
+    'archive/archive_flags_posix.cc', 'archive/archive_text.cc', 'client/accounting_answers.cc',
+    'client/client_flags.cc', 'doctor/cluster_checks.cc', 'doctor/diagnosis.cc', 'doctor/member_checks.cc',
     'undo/changes.cc', 'undo/kubernetes.cc', 'undo/plan.cc', 'undo/report.cc', 'undo/selection.cc',
     'undo/undo_flags.cc', 'undo/writer.cc',
     link_with: times_lib, include_directories: root_inc, dependencies: [server_dep, cold_dep])
@@ -17,12 +18,12 @@ program_sources += files(
   'archive/archive_command_posix.cc',
   'backup/as_owner_posix.cc', 'backup/backup_commands_posix.cc', 'backup/stopped_member_posix.cc',
   'backup/backup_series.cc', 'backup/backup_source_asio.cc', 'backup/running_member_asio.cc',
-  'client/cluster_client_asio.cc',
+  'client/accounting_client_asio.cc', 'client/cluster_client_asio.cc', 'doctor/doctor_command_asio.cc',
   'client/client_networks_asio.cc', 'terminal/progress_lines_posix.cc', 'top/top_command_asio.cc',
   'top/top_screen.cc', 'undo/cluster_asio.cc', 'undo/sources_asio.cc', 'undo/undo_command_asio.cc',
   'undo/warnings_asio.cc', 'terminal/keyboard_posix.cc',
 )
 if part == 'all' or part == 'checked'
-  test('tools', executable('tools_test', 'archive/archive_test.cc', 'undo/undo_test.cc',
+  test('tools', executable('tools_test', 'archive/archive_test.cc', 'doctor/doctor_test.cc', 'undo/undo_test.cc',
     dependencies: [tools_dep, sim_world_dep, doctest_dep]), suite: 'unit', timeout: 240)
 endif

@@ -306,6 +306,7 @@ void CallTable::on_end(const Call& call, StatusCode status) {
   const Instant now = loop_.now();
   counts_.handled(call.method, status, now - call.began);
   add_to_ledger(call, status, now);
+  if (call.method == kv::Method::snapshot && status == StatusCode::ok) backed_up_at_ = now;
   if ((now - call.began > slow_ || logs_all_) && !streams_responses(call.method)) log_call(call, now);
 }
 

@@ -102,6 +102,8 @@ class CallTable final : private port::Task {
   void post_backups();
   /// The connections of the open backups, and their tags there.
   std::vector<std::pair<std::uint64_t, port::CallTag>> backups() const;
+  /// When the last Snapshot call has succeeded.
+  std::optional<Instant> backed_up_at() const { return backed_up_at_; }
   /// The client has taken a part of an answer.
   void on_drained(const StreamDrained& event);
   /// While the member sends its clients away, their waiting unary calls end. New calls are refused, except Status and
@@ -208,6 +210,7 @@ class CallTable final : private port::Task {
   Instant held_until_ = Instant::never();  ///< The earliest of them.
   LogQueue large_{budget_};
   std::vector<std::pair<RequestId, Event>> backup_requests_;
+  std::optional<Instant> backed_up_at_;
 };
 
 }  // namespace metastore::api

@@ -33,10 +33,13 @@ Result<port::AccountingQuery, GrpcStatus> parse_accounting_query(const HttpReque
     asked = {.page = Page::top, .limit = take_limit(20, 100), .window = take_window(60)};
   } else if (name == "rates") {
     asked = {.page = Page::rates, .window = take_window(accounted_seconds)};
+  } else if (name == "setup") {
+    asked = {.page = Page::setup};
   } else if (name == "user") {
     asked = {.page = Page::user};
   } else if (name != "cluster") {
-    return GrpcStatus{StatusCode::not_found, "/accounting/ has the pages top, keys, leases, cluster, rates and user"};
+    return GrpcStatus{StatusCode::not_found,
+                      "/accounting/ has the pages top, keys, leases, cluster, rates, setup and user"};
   }
   if (request.method != "GET" && request.method != "HEAD") {
     return GrpcStatus{StatusCode::unimplemented, "the accounting takes GET and HEAD", 405};

@@ -12,7 +12,7 @@
 #include "core/kv/authorization.h"
 #include "core/kv/cost.h"
 #include "core/mvcc/prefixes.h"
-#include "server/metrics/metrics.h"
+#include "server/accounting/setup_page.h"
 #include "server/metrics/metrics_page.h"
 
 namespace metastore::server {
@@ -73,6 +73,9 @@ class AccountingWriter {
       if (query_.page == Page::leases) write_leases();
       if (query_.page == Page::top) write_top();
       if (query_.page == Page::rates) write_rates();
+      if (query_.page != Page::setup) return;
+      json_.object("cluster", [this] { write_cluster(); });
+      write_setup(sources_, json_);
     });
     return json_.take();
   }

@@ -13,6 +13,8 @@
 #include "core/host/port/member_facts.h"
 #include "core/replica/replica.h"
 #include "net/peer/peer_link.h"
+#include "server/flags/setup.h"
+#include "server/metrics/metrics.h"
 
 namespace metastore::server {
 
@@ -23,6 +25,9 @@ struct AccountingSources {
   std::size_t connections = 0;
   Instant now;
   WallTime wall_now;
+  Instant serves_since;
+  const Setup& setup;
+  MetricsSources parts;
 };
 
 /// Replaces a simple token by its user. Unlike a request, this does not prolong the token.

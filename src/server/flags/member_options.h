@@ -13,6 +13,7 @@
 #include "core/replica/boundary/config.h"
 #include "core/replica/stored/members.h"
 #include "login/authenticator.h"
+#include "server/flags/setup.h"
 #include "server/flags/tuning_flags.h"
 
 namespace metastore::server {
@@ -58,6 +59,7 @@ struct MemberOptions {
   std::vector<std::string> other_spelling;
   MetricsDetail metrics_detail = MetricsDetail::basic;
   Tuning tuning;
+  Setup setup;
 };
 
 }  // namespace metastore::server

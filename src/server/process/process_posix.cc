@@ -142,7 +142,7 @@ std::optional<std::vector<std::string>> memory_limit_files(const std::string& ro
 /// 0 if no file descriptor is free, or a group is gone.
 std::uint64_t lowest_memory_limit(const std::optional<std::vector<std::string>>& paths) {
   if (!paths) return 0;
-  std::uint64_t bytes = bytes_of_pages(static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)));
+  std::uint64_t bytes = machine_memory_bytes();
   for (const std::string& path : *paths) {
     const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (file < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOENT)) return 0;
@@ -215,6 +215,8 @@ void ProcessPosix::trim() const {
   // 4096 is MALLCTL_ARENAS_ALL. If this fails, the pages go back within five seconds.
   if (mallctl != nullptr) static_cast<void>(mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0));
 }
+
+std::uint64_t machine_memory_bytes() { return bytes_of_pages(static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES))); }
 
 std::uint64_t usable_memory_bytes(const std::string& root) { return lowest_memory_limit(memory_limit_files(root)); }
 

@@ -44,6 +44,7 @@ class ProcessPosix final : public port::Process {
   std::thread sampler_;
 };
 
+std::uint64_t machine_memory_bytes();
 /// The machine's memory, or the lowest limit of the process's control groups (cgroups(7), both versions).
 /// `root` stands before the paths in /proc and /sys. 0 if no file descriptor is free.
 std::uint64_t usable_memory_bytes(const std::string& root = "");

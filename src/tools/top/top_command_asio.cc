@@ -5,17 +5,13 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <list>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "api/accounting/rates.h"
 #include "api/grpc/grpc.h"
-#include "core/base/base64.h"
-#include "server/client/blocking_client_asio.h"
-#include "tools/client/client_flags.h"
-#include "tools/client/client_networks_asio.h"
+#include "tools/client/accounting_client_asio.h"
 #include "tools/terminal/keyboard_posix.h"
 #include "tools/top/top_screen.h"
 
@@ -48,49 +44,6 @@ TopCommand top_command_of(cli::Arguments& flags) {
           .prefix = flags.has("prefix") ? std::optional(api::percent_decode(flags.text("prefix"))) : std::nullopt};
 }
 
-/// Asks all endpoints at the same time.
-class TopClient {
- public:
-  TopClient(const TopCommand& command, server::PageWish wish) : command_(command), wish_(std::move(wish)) {}
-
-  std::vector<EndpointAnswer> ask() {
-    std::vector<EndpointAnswer> answers = ask(command_.client.endpoints);
-    if (!command_.asks_cluster) return answers;
-    std::vector<Url> others;
-    for (const std::string& text : other_members(answers)) {
-      const auto url = parse_url(text);
-      url ? others.push_back(url.value()) : answers.push_back({text, {0, url.error()}});
-    }
-    for (EndpointAnswer& answer : ask(others)) answers.push_back(std::move(answer));
-    return answers;
-  }
-
-  /// Errors: a sentence that names the file.
-  Status<std::string> open_tls() {
-    if (!command_.asks_cluster && std::ranges::none_of(command_.client.endpoints, &Url::is_encrypted)) return Done{};
-    return networks_.open_tls(command_.client.tls);
-  }
-
- private:
-  std::vector<EndpointAnswer> ask(const std::vector<Url>& urls) {
-    net::LoopAsio& loop = networks_.loop();
-    net::StopLoop stop(loop);
-    std::list<server::PageRequest> requests;
-    for (const Url& url : urls) requests.emplace_back(loop, networks_.to(url), url, wish_, stop);
-    std::vector<EndpointAnswer> answers;
-    for (const server::PageRequest& request : requests) {
-      while (!request.answer().has_value()) loop.run();
-      answers.push_back({to_string(urls[answers.size()]), *request.answer()});
-    }
-    loop.cancel(stop);
-    return answers;
-  }
-
-  const TopCommand& command_;
-  const server::PageWish wish_;
-  ClientNetworks networks_;
-};
-
 /// Writes over the last screen, so that it does not flicker.
 void draw(const std::vector<EndpointAnswer>& answers, std::size_t rows) {
   winsize size{};
@@ -108,23 +61,18 @@ void draw(const std::vector<EndpointAnswer>& answers, std::size_t rows) {
 }  // namespace
 
 cli::Exit run_top_command(cli::Arguments& arguments) {
-  TopCommand command = top_command_of(arguments);
+  const TopCommand command = top_command_of(arguments);
   if (arguments.mistake) return *arguments.mistake;
-  ClientSettings& settings = command.client;
-  if (const auto asked = obtain_password(settings); !asked) return cli::failed(asked.error());
   const std::size_t rows = command.rows > 0 ? command.rows : usual_rows;
-  server::PageWish wish{.authorization = settings.token,
-                        .dial_timeout = settings.dial_timeout,
-                        .answer_timeout = settings.command_timeout};
   // More than is shown, so that sums and shares are right.
-  wish.target = command.prefix ? "/accounting/keys?limit=500&prefix=" + url_encoded(*command.prefix)
-                               : "/accounting/top?limit=" + std::to_string(command.writes_json ? rows : 100) +
-                                     "&seconds=" + std::to_string(command.window.milliseconds() / 1'000);
-  if (!settings.user.empty()) wish.authorization = "Basic " + encode_base64(settings.user + ":" + *settings.password);
-  TopClient client(command, std::move(wish));
-  if (const auto opened = client.open_tls(); !opened) return cli::failed(opened.error());
+  const std::string target = command.prefix
+                                 ? "/accounting/keys?limit=500&prefix=" + url_encoded(*command.prefix)
+                                 : "/accounting/top?limit=" + std::to_string(command.writes_json ? rows : 100) +
+                                       "&seconds=" + std::to_string(command.window.milliseconds() / 1'000);
+  AccountingClient client(command.client, command.asks_cluster);
+  if (const auto opened = client.open(); !opened) return cli::failed(opened.error());
 
-  std::vector<EndpointAnswer> answers = client.ask();
+  std::vector<EndpointAnswer> answers = client.ask(target);
   cli::Exit exit;
   std::vector<EndpointAnswer> pages;
   for (const EndpointAnswer& answer : answers) {
@@ -137,7 +85,7 @@ cli::Exit run_top_command(cli::Arguments& arguments) {
     for (const ScreenLine& line : top_screen(pages, rows, SIZE_MAX)) exit.to_stdout += line.text + "\n";
     return exit;
   }
-  for (Keyboard keyboard;; answers = client.ask()) {
+  for (Keyboard keyboard;; answers = client.ask(target)) {
     draw(answers, rows);
     if (keyboard.wait_for('q', command.interval)) return {};
   }

@@ -3,60 +3,20 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <nlohmann/json.hpp>
 #include <set>
 #include <string_view>
 #include <utility>
 
-#include "core/base/integer.h"
 #include "core/base/text.h"
-#include "core/base/urls.h"
+#include "tools/terminal/figures.h"
 
 namespace metastore::tools {
 namespace {
 
-using Json = nlohmann::json;
 using Cells = std::vector<std::string>;
 
 /// Longer names are cut, so that the columns stay together.
 constexpr std::size_t cell_width_max = 72;
-
-// These take any JSON: what is missing, or has another type, is empty.
-const Json& member_of(const Json& object, const char* name) {
-  static const Json none;
-  const auto found = object.find(name);
-  return found == object.end() ? none : *found;
-}
-std::uint64_t number_of(const Json& object, const char* name) {
-  const Json& value = member_of(object, name);
-  return value.is_number_unsigned() ? value.get<std::uint64_t>() : 0;
-}
-std::string text_of(const Json& value) { return value.is_string() ? value.get<std::string>() : ""; }
-std::string text_of(const Json& object, const char* name) { return text_of(member_of(object, name)); }
-
-/// Deeper levels than those of any page are dropped.
-Json parsed(const EndpointAnswer& answer) {
-  return Json::parse(answer.answer.body, [](int depth, Json::parse_event_t, Json&) { return depth < 16; }, false);
-}
-
-/// Pages have names percent-encoded. Visible characters beyond ASCII become text again. The escapes of ASCII stay, so
-/// that --prefix takes a name as it is shown.
-std::string printable(std::string_view text) {
-  std::string bytes;
-  while (!text.empty()) {
-    const int byte = text[0] == '%' ? to_integer<std::uint8_t>(text.substr(1, 2), 16).value_or(0) : 0;
-    bytes += byte >= 0x80 ? static_cast<char>(byte) : text[0];
-    text.remove_prefix(byte >= 0x80 ? 3 : 1);
-  }
-  std::string shown;
-  for (std::string_view rest = bytes; !rest.empty();) {
-    const Character character = first_character(rest);
-    const std::string_view own = rest.substr(0, character.size);
-    shown += character.is_visible() ? std::string(own) : url_encoded(own);
-    rest.remove_prefix(character.size);
-  }
-  return shown;
-}
 
 std::size_t columns_of(std::string_view text) {
   std::size_t columns = 0;
@@ -64,23 +24,6 @@ std::size_t columns_of(std::string_view text) {
   return columns;
 }
 
-/// "1.5" for 15.
-std::string tenths_text(std::uint64_t tenths) {
-  return std::to_string(tenths / 10) + (tenths < 1'000 ? "." + std::to_string(tenths % 10) : "");
-}
-std::string bytes_text(std::uint64_t bytes) {
-  if (bytes < 1'024) return std::to_string(bytes) + " B";
-  std::size_t unit = 0;
-  for (; bytes >= 1'024 * 1'024 && unit < 3; ++unit) bytes /= 1'024;
-  return tenths_text(bytes * 10 / 1'024) + " " + "KMGT"[unit] + "iB";
-}
-std::string time_text(std::uint64_t microseconds) {
-  return microseconds < 1'000'000 ? tenths_text(microseconds / 100) + " ms"
-                                  : tenths_text(microseconds / 100'000) + " s";
-}
-std::string percent_text(std::uint64_t part, std::uint64_t whole) {
-  return std::to_string(whole == 0 ? 0 : (part * 100 + whole / 2) / whole) + "%";
-}
 std::string prefix_text(const Json& row) { return text_of(row, "prefix").empty() ? "(other)" : text_of(row, "prefix"); }
 
 /// "alice 10.0.0.7", or "alice cn=web 10.0.0.7".
@@ -153,16 +96,6 @@ void append_table(std::vector<ScreenLine>& lines, const TopTable& table, std::si
     }
     lines.push_back({text.substr(0, text.find_last_not_of(' ') + 1), &row == rows.data()});
   }
-}
-
-const Json& cluster_of(const Json& page) { return member_of(page, "cluster"); }
-std::string id_of(const Json& page) { return text_of(cluster_of(page), "member_id"); }
-
-std::string name_of(const Json& page, const std::string& id) {
-  for (const Json& member : member_of(cluster_of(page), "members")) {
-    if (text_of(member, "id") == id && !text_of(member, "name").empty()) return text_of(member, "name");
-  }
-  return id;
 }
 
 std::string member_line(const Json& page) {
@@ -312,32 +245,6 @@ std::string first_columns(std::string_view text, std::size_t columns) {
     size += character.size;
   }
   return std::string(text.substr(0, size));
-}
-
-std::string failure_of(const EndpointAnswer& answer) {
-  const Json page = parsed(answer);
-  const int status = answer.answer.status;
-  if (status == 200 && (page.contains("cluster") || page.contains("children"))) return {};
-  std::string why =
-      page.contains("message") ? text_of(page, "message") : std::string(trimmed(answer.answer.body.substr(0, 500)));
-  if (status == 401 || status == 403) why += "; give --user or --cert of a user with the role root";
-  if (status == 200 || status == 404)
-    why = "this server has no accounting; it is etcd or an earlier MetaStore, or this is not its client port";
-  return printable(answer.endpoint + ": " + why);
-}
-
-std::vector<std::string> other_members(const std::vector<EndpointAnswer>& answers) {
-  std::vector<Json> pages;
-  std::set<std::string> known;
-  for (const EndpointAnswer& answer : answers) known.insert(id_of(pages.emplace_back(parsed(answer))));
-  std::vector<std::string> urls;
-  for (const Json& page : pages) {
-    for (const Json& member : member_of(cluster_of(page), "members")) {
-      const Json& own = member_of(member, "client_urls");
-      if (known.insert(text_of(member, "id")).second && !own.empty()) urls.push_back(text_of(own.front()));
-    }
-  }
-  return urls;
 }
 
 std::vector<ScreenLine> top_screen(const std::vector<EndpointAnswer>& answers, std::size_t rows, std::size_t height) {

@@ -7,19 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "server/client/page_request.h"
+#include "tools/client/accounting_answers.h"
 
 namespace metastore::tools {
-
-struct EndpointAnswer {
-  std::string endpoint;
-  server::PageAnswer answer;
-};
-
-/// Why the answer is not a page of the accounting. Empty if it is one.
-std::string failure_of(const EndpointAnswer& answer);
-/// A client URL of each member that is in a page and has not answered, if it has any.
-std::vector<std::string> other_members(const std::vector<EndpointAnswer>& answers);
 
 struct ScreenLine {
   std::string text;

@@ -26,7 +26,7 @@ struct Versions {
 
 /// A request under /accounting/.
 struct AccountingQuery {
-  enum class Page : std::uint8_t { cluster, keys, leases, top, rates, user };
+  enum class Page : std::uint8_t { cluster, keys, leases, top, rates, setup, user };
   Page page = Page::cluster;
   std::string prefix = {};
   std::string from = {};
