@@ -3,6 +3,10 @@ times_lib = static_library('times', 'terminal/times_posix.cc',
   include_directories: root_inc, dependencies: [dependency('absl_time').as_system(), cold_dep])
 
 if part != 'pure'
+  # Optimized, so that it does not limit the rate that it measures.
+  load_lib = static_library('load', 'bench/load_openssl.cc', include_directories: root_inc,
+    dependencies: [api_dep, openssl_dep])
+  load_dep = declare_dependency(link_with: load_lib, dependencies: [api_dep, openssl_dep])
   # The parts that unit tests cover.
   tools_lib = static_library('tools',
     'archive/archive_flags_posix.cc', 'archive/archive_text.cc', 'client/accounting_answers.cc',

@@ -29,7 +29,7 @@
 #include "net/worker_asio.h"
 #include "storage/posix/file_posix.h"
 #include "tests/bench/floor_values.h"
-#include "tests/bench/wire.h"
+#include "tools/bench/wire.h"
 
 namespace metastore::bench {
 namespace {

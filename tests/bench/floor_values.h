@@ -14,7 +14,7 @@
 #include "core/mvcc/hash.h"
 #include "core/proto/field_numbers.h"
 #include "storage/posix/file_posix.h"
-#include "tests/bench/wire.h"
+#include "tools/bench/wire.h"
 
 namespace metastore::bench {
 

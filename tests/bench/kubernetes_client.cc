@@ -12,7 +12,7 @@
 #include <sstream>
 
 #include "tests/bench/kubernetes_objects.h"
-#include "tests/bench/link.h"
+#include "tools/bench/link_openssl.h"
 
 namespace metastore::bench::kubernetes {
 namespace {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/base/prng.h"
-#include "tests/bench/wire.h"
+#include "tools/bench/wire.h"
 
 namespace metastore::bench {
 

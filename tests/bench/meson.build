@@ -1,6 +1,6 @@
 # The load generators of ./dev bench, and a smoke test of the benchmark that is too short to measure anything.
 load_client = executable('load_client', 'load_client.cc', include_directories: root_inc,
-  dependencies: [api_dep, script_dep, openssl_dep, allocator_dep], build_by_default: false)
+  dependencies: [load_dep, script_dep, allocator_dep], build_by_default: false)
 kubernetes_client = executable('kubernetes_client', 'kubernetes_client.cc', include_directories: root_inc,
   dependencies: [api_dep, script_dep, openssl_dep], build_by_default: false)
 floor_server = executable('floor_server', 'floor_server.cc', include_directories: root_inc,

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "core/base/prng.h"
-#include "tests/bench/link.h"
 #include "tests/crash/model.h"
+#include "tools/bench/link_openssl.h"
 
 namespace metastore::crash {
 

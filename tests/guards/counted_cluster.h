@@ -17,9 +17,9 @@
 #include "sim/world/crypto_sim.h"
 #include "storage/engine_memory.h"
 #include "storage/files_memory.h"
-#include "tests/bench/lean_client.h"
 #include "tests/guards/hand_ports.h"
 #include "tests/guards/tls_client.h"
+#include "tools/bench/lean_client_openssl.h"
 
 namespace metastore::guards {
 

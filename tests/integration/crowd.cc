@@ -8,8 +8,8 @@
 #include <iostream>
 #include <map>
 
-#include "tests/bench/link.h"
-#include "tests/bench/wire.h"
+#include "tools/bench/link_openssl.h"
+#include "tools/bench/wire.h"
 
 namespace metastore::bench {
 namespace {

@@ -79,7 +79,7 @@ LAYERS = {
     "storage": [".", "posix", "lmdb"],
     "server": ["process", "logging", "client", "flags", "metrics", "accounting", "discovery", "startup", "takeover",
                "."],
-    "tools": ["terminal", "client", "archive", "backup", "doctor", "top", "undo", "."],
+    "tools": ["terminal", "client", "archive", "backup", "bench", "doctor", "top", "undo", "."],
 }
 
 

@@ -1,6 +1,6 @@
 // One connection of a load generator: an HTTP/2 client on a non-blocking socket.
-#ifndef METASTORE_TESTS_BENCH_LINK_H_
-#define METASTORE_TESTS_BENCH_LINK_H_
+#ifndef METASTORE_TOOLS_BENCH_LINK_OPENSSL_H_
+#define METASTORE_TOOLS_BENCH_LINK_OPENSSL_H_
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -28,7 +28,9 @@ namespace metastore::bench {
 
 [[noreturn]] inline void die(const std::string& why) {
   std::fprintf(stderr, "%s\n", why.c_str());
-  std::exit(1);
+  std::fflush(nullptr);
+  // Other threads may still use what exit() would destroy.
+  std::_Exit(1);
 }
 
 template <typename Client, typename Result>
@@ -37,7 +39,8 @@ class BasicLink {
   /// `endpoint`: HOST:PORT, or https://HOST:PORT for TLS. The server may have any certificate; the client's own and its
   /// key are in the file that CLIENT_CERTIFICATE names. `receive_bytes` limits the system's receive buffer, for a slow
   /// reader.
-  explicit BasicLink(std::string endpoint, int receive_bytes = 0) : descriptor_(socket(AF_INET, SOCK_STREAM, 0)) {
+  explicit BasicLink(std::string endpoint, int receive_bytes = 0)
+      : descriptor_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
     const bool is_encrypted = endpoint.starts_with("https://");
     if (is_encrypted) endpoint.erase(0, 8);
     if (receive_bytes > 0) setsockopt(descriptor_, SOL_SOCKET, SO_RCVBUF, &receive_bytes, sizeof receive_bytes);
@@ -78,23 +81,23 @@ class BasicLink {
 
   /// Receives up to `bytes`.
   void receive(std::size_t bytes) {
-    const ssize_t size = read_some(std::min(bytes, bytes_.size()));
+    const ssize_t size = read_some(std::min(bytes, buffer().size()));
     if (size < 0 && errno == EAGAIN) return;
     if (size <= 0) die("the server hung up " + std::string(client.goaway_reason()));
-    client.receive(BytesView(bytes_.data(), static_cast<std::size_t>(size)), results);
+    client.receive(BytesView(buffer().data(), static_cast<std::size_t>(size)), results);
   }
 
   void receive() {
     for (;;) {
-      const ssize_t size = read_some(bytes_.size());
+      const ssize_t size = read_some(buffer().size());
       if (size < 0 && errno == EAGAIN) return;
       if (size <= 0) {
         hung_up = true;
         return;
       }
-      client.receive(BytesView(bytes_.data(), static_cast<std::size_t>(size)), results);
+      client.receive(BytesView(buffer().data(), static_cast<std::size_t>(size)), results);
       // TLS gives one record at a time.
-      if (ssl_ == nullptr && static_cast<std::size_t>(size) < bytes_.size()) return;
+      if (ssl_ == nullptr && static_cast<std::size_t>(size) < buffer().size()) return;
     }
   }
 
@@ -105,13 +108,22 @@ class BasicLink {
   bool hung_up = false;
 
  private:
-  void encrypt() {
-    static SSL_CTX* const context = SSL_CTX_new(TLS_client_method());
+  /// One for all links of a thread, so that it stays in the cache.
+  static std::vector<char>& buffer() {
+    static thread_local std::vector<char> bytes(std::size_t{256} * 1024);
+    return bytes;
+  }
+  static SSL_CTX* new_context() {
+    SSL_CTX* const context = SSL_CTX_new(TLS_client_method());
     SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     if (const char* const own = std::getenv("CLIENT_CERTIFICATE")) {
       SSL_CTX_use_certificate_chain_file(context, own);
       if (SSL_CTX_use_PrivateKey_file(context, own, SSL_FILETYPE_PEM) != 1) die(std::string("no key in ") + own);
     }
+    return context;
+  }
+  void encrypt() {
+    static SSL_CTX* const context = new_context();
     ssl_ = SSL_new(context);
     SSL_set_alpn_protos(ssl_, reinterpret_cast<const unsigned char*>("\x02h2"), 3);
     SSL_set_fd(ssl_, descriptor_);
@@ -123,8 +135,8 @@ class BasicLink {
     return checked(SSL_write(ssl_, out_.data(), static_cast<int>(out_.size())));
   }
   ssize_t read_some(std::size_t bytes) {
-    if (ssl_ == nullptr) return read(descriptor_, bytes_.data(), bytes);
-    return checked(SSL_read(ssl_, bytes_.data(), static_cast<int>(bytes)));
+    if (ssl_ == nullptr) return read(descriptor_, buffer().data(), bytes);
+    return checked(SSL_read(ssl_, buffer().data(), static_cast<int>(bytes)));
   }
   ssize_t checked(int result) {
     if (result > 0) return result;
@@ -137,7 +149,6 @@ class BasicLink {
   const int descriptor_;
   SSL* ssl_ = nullptr;
   std::string out_;
-  static inline std::array<char, 256 * 1024> bytes_;  ///< One for all links, so that it stays in the cache.
 };
 
 using Link = BasicLink<api::Http2Client, api::CallResult>;
@@ -147,7 +158,7 @@ using Links = std::vector<std::unique_ptr<Link>>;
 /// `wait_ms` other than -1, it returns after that time at the latest.
 template <typename AnyLinks>
 void turn(AnyLinks& links, int wait_ms = -1) {
-  static std::vector<pollfd> wanted;
+  static thread_local std::vector<pollfd> wanted;
   wanted.clear();
   for (const auto& link : links) {
     link->send();
@@ -204,4 +215,4 @@ class LinkSet {
 
 }  // namespace metastore::bench
 
-#endif  // METASTORE_TESTS_BENCH_LINK_H_
+#endif  // METASTORE_TOOLS_BENCH_LINK_OPENSSL_H_

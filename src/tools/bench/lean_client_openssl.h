@@ -2,8 +2,8 @@
 // that nghttp2 would send. Of a unary answer it checks the status and counts the bytes, which it never copies. It
 // expects a server that neither pads nor continues frames.
 // Source: RFC 9113.
-#ifndef METASTORE_TESTS_BENCH_LEAN_CLIENT_H_
-#define METASTORE_TESTS_BENCH_LEAN_CLIENT_H_
+#ifndef METASTORE_TOOLS_BENCH_LEAN_CLIENT_OPENSSL_H_
+#define METASTORE_TOOLS_BENCH_LEAN_CLIENT_OPENSSL_H_
 
 #include <algorithm>
 #include <array>
@@ -17,8 +17,8 @@
 
 #include "api/grpc/grpc.h"
 #include "api/http2/http2_header.h"
-#include "tests/bench/link.h"
-#include "tests/bench/wire.h"
+#include "tools/bench/link_openssl.h"
+#include "tools/bench/wire.h"
 
 namespace metastore::bench {
 
@@ -246,4 +246,4 @@ using LeanLinks = std::vector<std::unique_ptr<LeanLink>>;
 
 }  // namespace metastore::bench
 
-#endif  // METASTORE_TESTS_BENCH_LEAN_CLIENT_H_
+#endif  // METASTORE_TOOLS_BENCH_LEAN_CLIENT_OPENSSL_H_

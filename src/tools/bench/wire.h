@@ -1,6 +1,6 @@
 // Just enough protobuf for a load generator: it writes and reads fields, and knows no message types.
-#ifndef METASTORE_TESTS_BENCH_WIRE_H_
-#define METASTORE_TESTS_BENCH_WIRE_H_
+#ifndef METASTORE_TOOLS_BENCH_WIRE_H_
+#define METASTORE_TOOLS_BENCH_WIRE_H_
 
 #include <cstdint>
 #include <string>
@@ -114,4 +114,4 @@ inline std::string_view bytes_in(std::string_view message, int wanted) {
 
 }  // namespace metastore::bench
 
-#endif  // METASTORE_TESTS_BENCH_WIRE_H_
+#endif  // METASTORE_TOOLS_BENCH_WIRE_H_
