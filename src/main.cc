@@ -51,6 +51,7 @@
 #include "storage/recovery.h"
 #include "tools/archive/archive_command_posix.h"
 #include "tools/backup/backup_commands_posix.h"
+#include "tools/bench/bench_command_posix.h"
 #include "tools/doctor/doctor_command_asio.h"
 #include "tools/pod_command_posix.h"
 #include "tools/preflight_asio.h"
@@ -485,10 +486,9 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
 
 /// The commands of cli/table.cc that need only their arguments, by their first word.
 constexpr std::pair<std::string_view, Exit (*)(cli::Arguments&)> tool_commands[] = {
-    {"archive", tools::run_archive_command}, {"doctor", tools::doctor::run_command},
-    {"migrate", tools::run_backup_command},  {"pod", tools::run_pod_command},
-    {"revert", tools::run_backup_command},   {"snapshot", tools::run_backup_command},
-    {"top", tools::run_top_command},         {"trace", tools::run_trace_command},
+    {"archive", tools::run_archive_command}, {"bench", bench::run_command},   {"doctor", tools::doctor::run_command},
+    {"migrate", tools::run_backup_command},  {"pod", tools::run_pod_command}, {"revert", tools::run_backup_command},
+    {"snapshot", tools::run_backup_command}, {"top", tools::run_top_command}, {"trace", tools::run_trace_command},
     {"undo", tools::undo::run_command},      {"wal", tools::run_wal_command}};
 
 int run_program(int argc, char** argv) {

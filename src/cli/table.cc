@@ -99,6 +99,12 @@ constexpr std::string_view about_points =
     "A POINT is a revision, latest, or a time: now, '10 minutes ago', 2d, 14:05, 'yesterday 14:05', "
     "'2026-12-30 14:05 UTC' or 2026-12-30T15:05:00+01:00. A time without a zone is local.";
 
+constexpr FlagRow bench[] = {
+    {text, "dir", "DIR", "", "A directory on the disk to measure. The members get a new folder there."},
+    {text, "etcd", "FILE", "", "Also measure this program of etcd."},
+    {period, "duration", "DURATION", "2m", "About how long it takes with --etcd. A shorter run has less data."},
+    {boolean, "force", "", "", "Run although a member or etcd uses that disk."}};
+
 // Clients of running members.
 
 constexpr std::string_view etcdctl = "ETCDCTL_";
@@ -308,6 +314,10 @@ constexpr CommandRow commands[] = {
      "Write the state at a point as a snapshot, and print how to restore it.", about_points,
      "PROGRAM archive export archive before.db --to 3", {archive_export, history, json}},
 
+    {server, "bench", "", "--dir DIR", "Measure MetaStore on this machine, beside etcd.",
+     "It starts its own members on 127.0.0.1, and removes them afterwards. It takes all cores, and a few GiB of the "
+     "disk. Progress goes to standard error.",
+     "PROGRAM bench --dir /mnt/ssd --etcd /usr/bin/etcd", {bench, json}},
     {server, "preflight", "", "", "Check whether a member of etcd can be converted.",
      "Give it the flags and variables of the etcd member, in Go's syntax; 'metastore --help' lists them. It changes "
      "nothing, and etcd may be running.\nExit status: 0 if all checks pass, 1 if not.",

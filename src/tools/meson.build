@@ -9,12 +9,16 @@ if part != 'pure'
   load_dep = declare_dependency(link_with: load_lib, dependencies: [api_dep, openssl_dep])
   # The parts that unit tests cover.
   tools_lib = static_library('tools',
-    'archive/archive_flags_posix.cc', 'archive/archive_text.cc', 'client/accounting_answers.cc',
+    'archive/archive_flags_posix.cc', 'archive/archive_text.cc', 'bench/results.cc', 'client/accounting_answers.cc',
     'client/client_flags.cc', 'doctor/cluster_checks.cc', 'doctor/diagnosis.cc', 'doctor/member_checks.cc',
     'undo/changes.cc', 'undo/kubernetes.cc', 'undo/plan.cc', 'undo/report.cc', 'undo/selection.cc',
     'undo/undo_flags.cc', 'undo/writer.cc',
     link_with: times_lib, include_directories: root_inc, dependencies: [server_dep, cold_dep])
   tools_dep = declare_dependency(link_with: tools_lib, dependencies: server_dep)
+  bench_lib = static_library('bench',
+    'bench/bench_command_posix.cc', 'bench/disk_posix.cc', 'bench/member_posix.cc', 'bench/trial_posix.cc',
+    include_directories: root_inc, dependencies: [load_dep, tools_dep, cold_dep])
+  bench_dep = declare_dependency(link_with: bench_lib, dependencies: [load_dep, tools_dep])
 endif
 # The rest is compiled with main.cc, because it reads the same headers.
 program_sources += files(
@@ -28,6 +32,7 @@ program_sources += files(
   'undo/warnings_asio.cc', 'terminal/keyboard_posix.cc',
 )
 if part == 'all' or part == 'checked'
-  test('tools', executable('tools_test', 'archive/archive_test.cc', 'doctor/doctor_test.cc', 'undo/undo_test.cc',
+  test('tools', executable('tools_test', 'archive/archive_test.cc', 'bench/results_test.cc',
+    'doctor/doctor_test.cc', 'undo/undo_test.cc',
     dependencies: [tools_dep, sim_world_dep, doctest_dep]), suite: 'unit', timeout: 240)
 endif

@@ -69,6 +69,7 @@ test('memory campaign', python_test, args: [files('memory_campaign_test.py'), '-
   depends: metastore)
 test('hostile peers', python_test, args: files('hostile_peer_test.py'), kwargs: slow, depends: [metastore, load_client])
 test('reserves', python_test, args: files('reserves_test.py'), kwargs: slow, depends: metastore)
+test('bench', python_test, args: files('bench_test.py'), kwargs: slow, depends: metastore)
 test('doctor', python_test, args: files('doctor_test.py'), kwargs: quick, depends: metastore)
 test('accounting', python_test, args: files('accounting_test.py'), kwargs: quick, depends: metastore)
 test('undo', python_test, args: files('undo/undo_test.py'), kwargs: quick, depends: metastore)

@@ -15,7 +15,7 @@ SIMULATED = re.compile(
     r"src/(sim/libsim(_crowd|_oracles|_replay|_program|_shrink)?|sim/world/libsim_world|explain/libexplain)\.a$")
 OUTSIDE = re.compile(
     r"src/(net/lib(net|tls)|libprogram|server/lib(server|build_version)|storage/libstorage_(posix|lmdb)|"
-    r"storage/libwal_dump|tools/libtools|login/liblogin_openssl)\.a$")
+    r"storage/libwal_dump|tools/lib(tools|bench|load)|login/liblogin_openssl)\.a$")
 SHARED_AT_LEAST = {f"src/core/{name}/lib{name}.a" for name in ("base", "raft", "mvcc", "kv", "replica")} | {
     "src/storage/libstorage.a", "src/api/libapi.a", "src/server/libmember.a"}
 

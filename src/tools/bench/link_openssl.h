@@ -27,7 +27,7 @@
 namespace metastore::bench {
 
 [[noreturn]] inline void die(const std::string& why) {
-  std::fprintf(stderr, "%s\n", why.c_str());
+  std::fprintf(stderr, "%s: %s\n", program_invocation_short_name, why.c_str());
   std::fflush(nullptr);
   // Other threads may still use what exit() would destroy.
   std::_Exit(1);
