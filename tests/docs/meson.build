@@ -3,7 +3,7 @@ test('blocks', python_test, args: files('blocks_test.py'), suite: 'tidy')
 foreach page : ['README.md', 'docs/operating/tutorial.md', 'docs/operating/cluster.md',
                 'docs/operating/security.md', 'docs/operating/backup.md', 'docs/operating/incidents.md',
                 'docs/reference/rejoin.md', 'docs/reference/archive.md', 'docs/reference/undo.md',
-                'docs/reference/snapshots.md']
+                'docs/reference/snapshots.md', 'docs/operating/evaluate.md']
   test('documents, ' + page.split('/')[-1], python_test, args: [files('blocks.py'), meson.project_source_root(), page],
     depends: [metastore, metastore_sim], suite: 'docs', timeout: 120, priority: 1)
 endforeach
