@@ -114,6 +114,7 @@ class Table(Shell):
             for line in command["examples"]:
                 line = line.replace("keep-trace 1 data", "keep-trace $PID live")
                 line += " --set operations=20" if re.search(" (swarm|compare) ", line) else ""
+                line = re.sub(" bench .*", " bench --dir . --duration 1s --force", line)
                 with self.subTest(line):
                     if line.endswith("pod wait"):
                         self.shell("timeout 0.1 " + line, 124)
