@@ -69,7 +69,6 @@ class ClusterChecks {
     std::map<std::string, std::vector<std::string>> by_host;
     for (const Json& member : member_of(cluster_of(first_), "members")) {
       const std::string name = name_of(first_, text_of(member, "id"));
-      if (member_of(member, "client_urls").empty()) diagnosis_.failures.push_back(name + ": it has never started");
       if (member_of(member, "is_learner") == true) continue;
       ++voters;
       const Json& urls = member_of(member, "peer_urls");
@@ -181,6 +180,16 @@ class ClusterChecks {
   Diagnosis& diagnosis_;
 };
 
+/// Why a member has no page, if no failure of an endpoint says so.
+std::optional<std::string> silence_of(const Json& member, const std::vector<std::string>& failures) {
+  const Json& urls = member_of(member, "client_urls");
+  if (urls.empty()) return "it has never started";
+  const auto url = parse_url(text_of(urls.front()));
+  const auto names_it = [&](const std::string& failure) { return failure.starts_with(to_string(url.value()) + ":"); };
+  if (!url || std::ranges::any_of(failures, names_it)) return std::nullopt;
+  return "another member answers at its client URL; give its own address in --endpoints";
+}
+
 }  // namespace
 
 Diagnosis diagnose(const std::vector<EndpointAnswer>& answers, Duration backup_age_max) {
@@ -202,7 +211,13 @@ Diagnosis diagnose(const std::vector<EndpointAnswer>& answers, Duration backup_a
     diagnosis.members.push_back(own_name(page));
     check_member(page, diagnosis);
   }
-  if (!pages.empty()) ClusterChecks(pages, diagnosis).run(backup_age_max);
+  if (pages.empty()) return diagnosis;
+  for (const Json& member : member_of(cluster_of(pages.front()), "members")) {
+    const std::string id = text_of(member, "id");
+    if (const auto why = ids.contains(id) ? std::nullopt : silence_of(member, diagnosis.failures))
+      diagnosis.failures.push_back(name_of(pages.front(), id) + ": " + *why);
+  }
+  ClusterChecks(pages, diagnosis).run(backup_age_max);
   return diagnosis;
 }
 

@@ -41,7 +41,7 @@ struct Doctor {
   }
   Diagnosis diagnosis() const {
     std::vector<EndpointAnswer> answers;
-    for (const Json& page : pages) answers.push_back({"endpoint", {200, page.dump()}});
+    for (const Json& page : pages) answers.push_back({"https://10.0.0." + id_of(page) + ":2379", {200, page.dump()}});
     return diagnose(answers, Duration::seconds(26 * 3'600));
   }
   /// Advice ends with a question mark.
@@ -125,6 +125,17 @@ TEST_CASE_FIXTURE(Doctor, "doctor: a backup is missing only if every member woul
   pages.erase(pages.begin() + 1);
   CHECK(found() == Names{});
   CHECK(diagnosis().unchecked.size() == 1);
+}
+
+TEST_CASE_FIXTURE(Doctor, "doctor: members behind one client URL do not count as checked") {
+  for (const char* member : {"0", "1", "2"})
+    set_all(("/cluster/members/" + std::string(member) + "/client_urls/0").c_str(), "https://shared:2379");
+  const std::string page = pages[0].dump();
+  const Diagnosis shared = diagnose({{"https://shared:2379", {200, page}}}, Duration::seconds(26 * 3'600));
+  CHECK(!shared.is_ok());
+  REQUIRE(shared.failures.size() == 2);
+  CHECK(shared.failures[0].starts_with("m2: another member answers at its client URL"));
+  CHECK(diagnosis().is_ok());
 }
 
 TEST_CASE_FIXTURE(Doctor, "doctor: any page gives printable text") {

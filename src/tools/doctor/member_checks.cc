@@ -44,7 +44,7 @@ class MemberChecks {
     for (const Json& member : member_of(cluster_, "members")) {
       if (member_of(member, "is_connected") != false) continue;
       problem("peers", "no connection to " + name_of(page_, text_of(member, "id")),
-              "The cluster tolerates one failure less, if that member is a voter.",
+              "The cluster serves only while a majority of its voters reach each other.",
               "Start that member, repair the network or its peer URL, or remove it.");
     }
     if (member_of(page_, "is_durable") == false) {
