@@ -78,7 +78,7 @@ std::optional<Fact> failed_write(const Scene& scene, const Dialogue::Line& line,
   if (txn.compare.size() > shown_comparisons_max)
     asked += " and " + std::to_string(txn.compare.size() - shown_comparisons_max) + " more";
   return Fact{scene.at.wall, scene.name, "comparison_failed",
-              "a comparison fails at revision " + std::to_string(revision) + ": " + asked + author,
+              "a comparison fails: " + asked + author + "; the response has revision " + std::to_string(revision),
               fields.number("revision", revision)};
 }
 

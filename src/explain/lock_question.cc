@@ -124,12 +124,18 @@ void LockQuestion::leave(std::size_t contender, Cause cause, const Moment& momen
 }
 
 void LockQuestion::hand_over(const Moment& moment) {
-  if (!queue_.empty() && !contenders_[*queue_.begin()].held) contenders_[*queue_.begin()].held = moment;
+  if (queue_.empty()) return;
+  Contender& first = contenders_[*queue_.begin()];
+  if (!first.held && !is_of_other_lock(first)) first.held = moment;
 }
 
 std::string LockQuestion::client_of(const Contender& contender) const {
   const auto author = authors_.find(contender.joined.entry);
   return author != authors_.end() ? author->second.text() : "a client from before the recordings";
+}
+
+std::string LockQuestion::span_between(const Moment& since, const Moment& until) {
+  return (since.entry == LogIndex() ? "at least " : "") + span_text(until.at - since.at);
 }
 
 Fact LockQuestion::fact_of(const Contender& contender, const Moment& moment, std::string_view kind,
@@ -155,10 +161,9 @@ Fact LockQuestion::loss_of(const Contender& contender) const {
                                                              {"unknown", "no recording shows why"}};
   const auto& [cause, why] = causes[static_cast<std::size_t>(contender.cause)];
   const Moment& since = contender.held.value_or(contender.joined);
-  const std::string after =
-      (since.entry == LogIndex() ? " after at least " : " after ") + span_text(left.at - since.at);
+  const std::string what = contender.held ? "loses the lock" : is_of_other_lock(contender) ? "ends" : "stops waiting";
   Fact fact = fact_of(contender, left, contender.held ? "lost" : "left",
-                      (contender.held ? "loses the lock" : "stops waiting") + after + ": " + why);
+                      what + " after " + span_between(since, left) + ": " + why);
   fact.fields.text("cause", cause).span("after", left.at - since.at);
   return fact;
 }
@@ -186,9 +191,11 @@ void LockQuestion::add_later_writes(std::map<std::size_t, Fact>& losses) const {
       if (holds || !losses.contains(own)) continue;
       Fact& fact = losses.at(own).details.emplace_back(write.fact);
       const auto [other, is_held] = last_of(holders, write.revision);
-      fact.text = "writes afterwards: " + fact.text +
-                  (is_held ? ", WHILE " + shown(contenders_[other].key) + " holds the lock" : "");
-      if (is_held) fact.fields.text("holder", contenders_[other].key);
+      fact.text = "writes afterwards: " + fact.text;
+      if (!is_held) continue;
+      const Contender& holder = contenders_[other];
+      fact.text += ", WHILE " + (holder.key == name_ ? client_of(holder) : shown(holder.key)) + " holds the lock";
+      fact.fields.text("holder", holder.key);
     }
   }
   for (auto& [place, loss] : losses) sort_by_time(loss.details);
@@ -214,12 +221,15 @@ std::vector<Fact> LockQuestion::answer() {
       if (moment.at <= window_.to) in_order.emplace(std::pair(moment.revision, place), std::move(fact));
     };
     const bool has_waited = !contender.held || contender.held->revision != contender.joined.revision;
-    if (has_waited) {
+    if (is_of_other_lock(contender)) {
+      add(contender.joined, fact_of(contender, contender.joined, "other_lock",
+                                    "belongs to another lock, but later contenders wait for it" + who));
+    } else if (has_waited) {
       add(contender.joined, fact_of(contender, contender.joined, "waits",
                                     "waits behind " + count_text(contender.ahead, "contender") + who));
     }
     if (const std::optional<Moment>& held = contender.held) {
-      const std::string wait = has_waited ? " after waiting " + span_text(held->at - contender.joined.at) : "";
+      const std::string wait = has_waited ? " after waiting " + span_between(contender.joined, *held) : "";
       add(*held, fact_of(contender, *held, "holds", "holds the lock" + wait + who));
     }
     for (const Moment& moment : contender.repeated) {

@@ -39,6 +39,10 @@ class LockQuestion {
   };
 
   bool is_contender(BytesView key) const { return key == name_ || key.starts_with(prefix_); }
+  /// The key NAME/a/1 belongs to the lock NAME/a. Later contenders for NAME wait for it all the same.
+  bool is_of_other_lock(const Contender& contender) const {
+    return contender.key.find('/', prefix_.size()) != std::string::npos;
+  }
   /// Takes the contenders from the store, after entries that no recording shows.
   void compare_with_state(const Scene& scene);
   /// Returns whether the command concerns the lock.
@@ -49,6 +53,7 @@ class LockQuestion {
 
   /// The holder's name for people.
   std::string client_of(const Contender& contender) const;
+  static std::string span_between(const Moment& since, const Moment& until);
   Fact fact_of(const Contender& contender, const Moment& moment, std::string_view kind, const std::string& what) const;
   Fact loss_of(const Contender& contender) const;
   void add_later_writes(std::map<std::size_t, Fact>& losses) const;

@@ -176,6 +176,18 @@ class OneMember(Case):
         self.assertEqual(picked(explain(self.trace, "--lock", "leader"), "kind", "revision", "cause"), [
             ("holds", 2, None), ("acquired_again", 2, None), ("lost", 4, "overwritten"), ("holds", 4, None)])
 
+    def test_the_keys_of_a_lock_below_another_are_no_contenders_but_make_them_wait(self):
+        self.start()
+        for lease, key in enumerate(("jobs/a/1", "jobs/b/2", "jobs/3"), 1):
+            self.http.call("lease/grant", ID=lease, TTL=600)
+            take(self.http, key, lease)
+        for lease in 1, 2:
+            self.http.call("lease/revoke", ID=lease)
+        self.server.terminate()
+        self.assertEqual(picked(explain(self.trace, "--lock", "jobs"), "kind", "key"), [
+            ("other_lock", "jobs/a/1"), ("other_lock", "jobs/b/2"), ("waits", "jobs/3"), ("left", "jobs/a/1"),
+            ("left", "jobs/b/2"), ("holds", "jobs/3")])
+
     def test_a_time_without_a_zone_is_local_and_an_empty_answer_shows_the_period(self):
         self.start()
         self.http.put_all(["k"])
@@ -189,6 +201,9 @@ class OneMember(Case):
             self.assertIn("put k", ask("--from", local.strftime(form), "--to", local.strftime(form) + ".999999999"))
         self.assertIn("about the time from 2020-01-02 10:00:00 +05:30 (2020-01-02T04:30:00.000000Z) to 2020-01-03 ",
                       ask("--from", "2020-01-02 10:00", "--to", "2020-01-03"))
+        unknown = subprocess.run([SIMULATOR, "explain", self.trace, "--key", "k", "--from", "11:00"],
+                                 env={"TZ": "JST-9"}, capture_output=True, text=True, check=False)
+        self.assertIn("if $TZ names no installed zone", unknown.stderr)
 
     def test_a_lease_has_its_keep_alives_its_gap_and_its_keys(self):
         server = self.start()

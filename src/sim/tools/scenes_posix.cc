@@ -2,6 +2,7 @@
 
 #include "explain/texts.h"
 #include "sim/tools/results_posix.h"
+#include "tools/terminal/time_forms.h"
 #include "tools/terminal/times_posix.h"
 
 namespace metastore::sim {
@@ -26,8 +27,8 @@ std::optional<explain::Window> Scenes::window(const Options& options, WallTime n
     if (given == options.asked.end()) continue;
     const auto time = parse_time_near(given->second, near);
     if (!time) {
-      print_error(std::string(name) + " " + explain::shown(given->second) +
-                  " is not a time such as 2026-12-25T10:00:00Z, 11:00 (local), '10:00 UTC' or 10m");
+      print_error(std::string(name) + " " + explain::shown(given->second) + " is not " +
+                  std::string(tools::time_forms));
       return std::nullopt;
     }
     *end = *time;

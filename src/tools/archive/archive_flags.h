@@ -28,10 +28,6 @@ struct ArchiveCommand {
 
 /// A revision, `latest`, or a time as parse_typed_time() takes it.
 std::optional<archive::Target> parse_target(std::string_view text, WallTime now);
-/// The times that parse_target() takes, for messages.
-inline constexpr std::string_view time_forms =
-    "a time such as now, '10 minutes ago', 2d, 14:05 or '2026-12-30 14:05 UTC'. In an hour that "
-    "daylight saving time skips or repeats, or if $TZ names no installed zone, add the zone";
 Result<ArchiveCommand, cli::Exit> archive_command_of(cli::Arguments& flags, WallTime now);
 
 }  // namespace metastore::tools

@@ -2,6 +2,7 @@
 
 #include "core/base/text.h"
 #include "tools/archive/archive_flags.h"
+#include "tools/terminal/time_forms.h"
 #include "tools/terminal/times_posix.h"
 
 namespace metastore::tools {

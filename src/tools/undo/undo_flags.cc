@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "backup/etcd_schema.h"
+#include "tools/terminal/time_forms.h"
 
 namespace metastore::tools::undo {
 namespace {
