@@ -64,9 +64,14 @@ class Bench(unittest.TestCase):
                 self.assertIn(f"(process {member.process.pid})", self.finish(self.start("--duration=1s"), 1))
         self.finish(self.start("--duration=1s"))
 
+    def test_a_directory_in_memory_is_no_disk(self):
+        self.folder = self.enterContext(small_disk(self, 1_000))
+        self.assertIn("The directory is in memory", self.finish(self.start("--duration=1s")))
+
     def test_mistakes_are_named(self):
         for flag, complaint in {f"--etcd={METASTORE}": "is MetaStore, and not etcd", "--etcd=true": "is no etcd",
-                                "--etcd=/none": "No such file", "--dir=/none": "cannot make a folder in /none"}.items():
+                                "--etcd=/none": "is no etcd: it cannot be run: No such file",
+                                "--dir=/none": "cannot make a folder in /none"}.items():
             self.assertIn(complaint, self.finish(self.start("--force", "--duration=1s", flag), 1))
 
     def test_the_reserve_of_the_disk_stays_free(self):

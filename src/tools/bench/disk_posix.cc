@@ -1,6 +1,8 @@
 #include "tools/bench/disk_posix.h"
 
+#include <linux/magic.h>
 #include <sys/file.h>
+#include <sys/vfs.h>
 
 #include <filesystem>
 #include <fstream>
@@ -71,6 +73,11 @@ std::optional<std::string> other_user_of_disk(const std::string& folder) {
       return to_notation(name) + " (process " + std::to_string(lock.process) + ")";
   }
   return std::nullopt;
+}
+
+bool is_in_memory(const std::string& folder) {
+  struct statfs system{};
+  return ::statfs(folder.c_str(), &system) == 0 && (system.f_type == TMPFS_MAGIC || system.f_type == RAMFS_MAGIC);
 }
 
 Report time_syncs(const std::string& folder, Clock::duration time) {

@@ -14,6 +14,8 @@ namespace metastore::bench {
 /// Requires: `folder` is ours alone.
 std::optional<std::string> other_user_of_disk(const std::string& folder);
 
+bool is_in_memory(const std::string& folder);
+
 /// Overwrites 4 KiB of a file in `folder` and syncs it, again and again.
 Report time_syncs(const std::string& folder, Clock::duration time);
 

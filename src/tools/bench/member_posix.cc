@@ -73,7 +73,8 @@ pid_t spawn(const std::string& program, std::vector<std::string> flags, const st
   }
   variables.push_back(nullptr);
   ::execvpe(words[0], words.data(), variables.data());
-  die(std::strerror(errno));
+  ::dprintf(STDERR_FILENO, "it cannot be run: %s\n", std::strerror(errno));
+  ::_exit(1);
 }
 
 }  // namespace

@@ -54,7 +54,8 @@ std::string Results::text() const {
   std::string text = "MetaStore " + versions[0] + (versions.size() > 1 ? " beside etcd " + versions[1] : "") + ", on " +
                      std::to_string(cores) + " cores, with " + std::to_string(client_threads) + " client threads.\n" +
                      "A sync of 4 KiB takes " + thousandths_text(sync_p50_us) + " ms, with a p99 of " +
-                     thousandths_text(sync_p99_us) + " ms.\n\n" +
+                     thousandths_text(sync_p99_us) + " ms.\n" +
+                     (is_in_memory ? "The directory is in memory, so no write reaches a disk.\n\n" : "\n") +
                      line_of({"LOAD", "SERVER", "PER SECOND", "P99, ms", "CPU, us", "LIMIT"});
   for (const Row& row : rows) {
     for (std::size_t side = 0; side < row.servers.size(); ++side) {
@@ -81,7 +82,7 @@ std::string Results::json() const {
   json.object("versions",
               [&] { by_server(versions, [&](const auto& name, const auto& one) { json.string(name, one); }); });
   json.number("cores", cores).number("client_threads", client_threads);
-  json.number("sync_p50_us", sync_p50_us).number("sync_p99_us", sync_p99_us);
+  json.flag("is_in_memory", is_in_memory).number("sync_p50_us", sync_p50_us).number("sync_p99_us", sync_p99_us);
   json.table("rows", rows, [&](const Row& row) {
     json.string("id", row.id).string("name", row.name);
     by_server(row.servers, [&](const std::string& name, const Figures& figures) {

@@ -41,6 +41,7 @@ struct Results {
   std::vector<std::string> versions;  ///< Ours, and etcd's if it has run. Rows have the same order.
   std::uint64_t cores = 0;
   std::uint64_t client_threads = 0;
+  bool is_in_memory = false;  ///< The directory is, so that the figures say nothing about a disk.
   std::uint64_t sync_p50_us = 0;
   std::uint64_t sync_p99_us = 0;
   std::vector<Row> rows;

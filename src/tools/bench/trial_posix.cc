@@ -59,6 +59,7 @@ class TrialRun {
     results_.versions = {std::string(metastore_version)};
     if (!trial_.etcd.empty()) results_.versions.push_back(etcd_version_of(products_.emplace_back("etcd", trial_.etcd)));
     say("syncs");
+    results_.is_in_memory = is_in_memory(trial_.folder);
     Report syncs = time_syncs(trial_.folder, std::chrono::milliseconds(whole(1'000 * share_)));
     results_.sync_p50_us = syncs.percentile(500);
     results_.sync_p99_us = syncs.percentile(990);
