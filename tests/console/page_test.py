@@ -75,10 +75,14 @@ class Console(unittest.TestCase):
             client = HttpClient(self, self.server.endpoint, self.login(f"team{number}"))
             for turn in range(40 if number == 6 else 4):
                 client.put_all([f"/apps/app{number}/{turn}-{key}" for key in range(10)], "v" * 1000)
+        runaway = HttpClient(self, self.server.endpoint, self.login("team6"))
         page = self.page
         self.visit()
         page.sign_in("root", PASSWORD)
-        page.sees("team6", panel("Heaviest client"))
+        # It lists until that is more work than the checks of all the passwords.
+        page.until(f"document.querySelector('{panel('Heaviest client')}')?.textContent ?? ''",
+                   lambda seen: "team6" in seen or not [runaway.keys("/apps/app6/") for _ in range(20)])
+        page.sees("% of the work", panel("Heaviest client"))
         page.sees("Load of m1 only.")
         for title in "Busiest prefix", "Largest prefix":
             page.sees("/apps/app6/", panel(title))

@@ -6,7 +6,7 @@ import {accounting} from './client.js';
 import {cluster, currentFacts} from './cluster.js';
 import {address, bar, h, name, note, panel, prefixLink, table, tag} from './dom.js';
 import {count, duration, percent, plural, rate, size} from './format.js';
-import {clientName} from './load_view.js';
+import {clientName, weight} from './load_view.js';
 import {live, load, repeat} from './refresh.js';
 
 const tile = (title, value, ...details) =>
@@ -53,7 +53,7 @@ async function firstRows() {
   const seconds = top.window_us / 1e6;
   const traffic = row => row.received_bytes + row.sent_bytes;
   const loadOf = row => row && `${rate(row.requests / seconds)} requests/s · ${size(traffic(row) / seconds)}/s · ` +
-    `${percent(traffic(row) / (traffic(top.total) || 1))} of traffic`;
+    `${percent(weight(row) / (weight(top.total) || 1))} of the work`;
   const prefix = row => row ? prefixLink(fromPercent(row.prefix)) : '–';
   const [client] = top.clients, [watcher] = top.watchers;
   const busiest = top.prefixes.find(row => row.prefix), largest = top.largest.find(row => row.prefix);

@@ -18,10 +18,11 @@ export function clientName({user, certificate, address: host}) {
 const prefixName = ({prefix}) => prefix ? prefixLink(fromPercent(prefix)) : h('span.quiet', '(other)');
 const alarming = (value, text) => h(value > 0 ? 'span.bad' : 'span.quiet', text);
 
+/** The work by which the member ranks clients and prefixes. */
+export const weight = row => row.received_bytes + row.sent_bytes + row.work_bytes + 1024 * row.requests;
+
 function loadColumns({total, window_us: windowUs}) {
   const aSecond = sum => sum / (windowUs / 1e6);
-  // The order of the tables.
-  const weight = row => row.received_bytes + row.sent_bytes + row.work_bytes + 1024 * row.requests;
   return [
     ['Share', row => bar(weight(row) / weight(total))],
     ['Requests/s', row => rate(aSecond(row.requests)), 'number'],
