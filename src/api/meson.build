@@ -11,8 +11,8 @@ schema_tables = custom_target('schema_tables', input: ['grpc/schema_tables.py', 
 console_page = []
 foreach name : ['bytes.js', 'chart.js', 'client.js', 'cluster.js', 'cluster_view.js', 'console.css',
   'difference.js', 'dom.js', 'format.js', 'icon.svg', 'index.html', 'key_view.js', 'lease_views.js',
-  'levels.js', 'load_view.js', 'main.js', 'protobuf.js', 'refresh.js', 'tree_view.js', 'treemap.js',
-  'undo.js', 'undo_view.js', 'value.js', 'watch_view.js']
+  'levels.js', 'load_view.js', 'login.js', 'main.js', 'place.js', 'protobuf.js', 'refresh.js', 'restore_points.js',
+  'tree_view.js', 'treemap.js', 'undo.js', 'undo_view.js', 'value.js', 'watch_view.js']
   console_page += files('console/page' / name)
 endforeach
 console_files_lib = static_library('console_files', include_directories: root_inc, dependencies: cold_dep,

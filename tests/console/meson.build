@@ -2,8 +2,10 @@ test('console routes', python_test, args: files('routes_test.py'), depends: meta
   suite: 'integration', timeout: 120)
 test('console in a browser', python_test, args: files('page_test.py'), depends: metastore,
   suite: 'console', timeout: 300)
-test('undo in the console', python_test, args: files('undo_view_test.py'), depends: metastore,
-  suite: 'console', timeout: 120)
+foreach name : ['certificate', 'current', 'edit', 'place', 'undo_view']
+  test('console, ' + name, python_test, args: files(name + '_test.py'), depends: metastore,
+    suite: 'console', timeout: 180)
+endforeach
 test('merged page', python_test, args: files('merged_page_test.py'), depends: [metastore, metastore_sim, load_client],
   suite: 'console', timeout: 300)
 test('other sites in a browser', python_test, args: files('other_sites_test.py'), depends: metastore,

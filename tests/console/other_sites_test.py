@@ -1,13 +1,11 @@
 """What a page of another site reaches in Chromium. Every name under .example means this test's loopback address."""
 
 import http.server
-import json
 import pathlib
-import shutil
-import subprocess
 import threading
 import unittest
 
+from tests.console.page import home_with_certificate
 from tests.integration.authority import Authority
 from tests.integration.http_client import HttpClient
 from tests.integration.servers import HOST, Server, free_ports
@@ -48,21 +46,6 @@ class Site(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         policy = b"Referrer-Policy: no-referrer\r\n" if self.path == "/hidden" else b""
         self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Type: text/html\r\n" + policy + b"\r\n<body>another site")
-
-
-def home_with_certificate(home, ca, name):
-    """Returns Chromium's flag for a profile that presents the certificate without asking."""
-    if not shutil.which("pk12util"):
-        raise unittest.SkipTest("it needs Debian's package libnss3-tools")
-    (store := home / ".pki/nssdb").mkdir(parents=True)
-    ca.openssl("pkcs12", "-export", "-in", f"{name}.pem", "-inkey", f"{name}.key", "-out", "p12", "-passout", "pass:")
-    for tool, *words in [("certutil", "-N", "--empty-password"), ("pk12util", "-W", "", "-i", ca.path("p12")),
-                         ("certutil", "-A", "-n", "ca", "-t", "C,,", "-i", ca.path("ca.pem"))]:
-        subprocess.run([tool, "-d", f"sql:{store}", *words], check=True, capture_output=True)
-    (profile := home / "profile/Default").mkdir(parents=True)
-    choice = {"auto_select_certificate": {"*,*": {"setting": {"filters": [{}]}}}}
-    (profile / "Preferences").write_text(json.dumps({"profile": {"content_settings": {"exceptions": choice}}}))
-    return f"--user-data-dir={profile.parent}"
 
 
 class OtherSites(unittest.TestCase):

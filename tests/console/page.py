@@ -1,6 +1,9 @@
 """Uses the console in Chromium as a person does: by labels, clicks and keys."""
 
 import json
+import shutil
+import subprocess
+import unittest
 import urllib.parse
 
 from tests.sim import browser
@@ -11,9 +14,24 @@ def panel(title):
     return f'section[aria-label="{title}"]'
 
 
+def home_with_certificate(home, ca, name):
+    """Returns Chromium's flag for a profile that presents the certificate without asking."""
+    if not shutil.which("pk12util"):
+        raise unittest.SkipTest("it needs Debian's package libnss3-tools")
+    (store := home / ".pki/nssdb").mkdir(parents=True)
+    ca.openssl("pkcs12", "-export", "-in", f"{name}.pem", "-inkey", f"{name}.key", "-out", "p12", "-passout", "pass:")
+    for tool, *words in [("certutil", "-N", "--empty-password"), ("pk12util", "-W", "", "-i", ca.path("p12")),
+                         ("certutil", "-A", "-n", "ca", "-t", "C,,", "-i", ca.path("ca.pem"))]:
+        subprocess.run([tool, "-d", f"sql:{store}", *words], check=True, capture_output=True)
+    (profile := home / "profile/Default").mkdir(parents=True)
+    choice = {"auto_select_certificate": {"*,*": {"setting": {"filters": [{}]}}}}
+    (profile / "Preferences").write_text(json.dumps({"profile": {"content_settings": {"exceptions": choice}}}))
+    return f"--user-data-dir={profile.parent}"
+
+
 class Page(browser.Browser):
-    def __init__(self):
-        super().__init__()
+    def __init__(self, *flags, home=None):
+        super().__init__(*flags, home=home)
         self.resize(1360, 860)
 
     def resize(self, width, height):
@@ -59,10 +77,28 @@ class Page(browser.Browser):
     def column(self, title, number, texts):
         self.lists(f"{panel(title)} td:nth-child({number})", texts)
 
+    def control(self, label, within):
+        return (f"{self.all(f'{within} :is(a, button, label)')}.find(one => !one.disabled && "
+                f"(one.ariaLabel ?? one.textContent) === {json.dumps(label)})")
+
     def click(self, label, within="main"):
-        found = (f"{self.all(f'{within} :is(a, button)')}.find(one => !one.disabled && "
-                 f"(one.ariaLabel ?? one.textContent) === {json.dumps(label)})")
-        self.until(f"(one => (one?.click(), Boolean(one)))({found})")
+        self.until(f"(one => (one?.click(), Boolean(one)))({self.control(label, within)})")
+
+    def focus(self, label, within="main"):
+        self.until(f"(one => (one?.focus(), Boolean(one)))({self.control(label, within)})")
+
+    def click_by_mouse(self, label, count=1):
+        """With the count 2, it is the second click of a double click."""
+        x, y = self.until(f"(box => box && [box.x + 5, box.y + 5])({self.control(label, 'main')}"
+                          "?.getBoundingClientRect())")
+        for step in "mousePressed", "mouseReleased":
+            self.call("Input.dispatchMouseEvent", type=step, x=x, y=y, button="left", clickCount=count)
+
+    def reload(self):
+        self.load("Page.reload")
+
+    def back(self):
+        self.evaluate("history.back()")
 
     def fill(self, selector, text):
         self.until(f"(one => (one?.focus(), one?.select(), Boolean(one)))({self.all(selector)}[0])")

@@ -1,11 +1,11 @@
 """The console in Chromium, with real members."""
 
-import base64
 import json
 import shutil
-import unittest
+from pathlib import Path
 
-from tests.console.page import Page, panel
+from tests.console.case import FLAGS, LINES, PASSWORD, Case
+from tests.console.page import panel
 from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Cluster, Server, free_ports, ids
 from tests.options import METASTORE
@@ -13,9 +13,6 @@ from tests.waiting import wait_until
 
 # isort: split
 
-FLAGS = ["--console", "--bcrypt-cost=4", "--trace-size=0"]
-PASSWORD = "pass:word"
-LINES = ".listing > *"
 # Markup, an escape sequence, a mark that reverses the text, and bytes that are no UTF-8.
 HOSTILE = b'<img src=x onerror="window.hacked=1">\x1b[2J\xe2\x80\xae\xff\xc0\x80\\n\xc3\xa9'
 HOSTILE_SHOWN = r'<img src=x onerror="window.hacked=1">\x1b[2J\xe2\x80\xae\xff\xc0\x80\\né'
@@ -28,42 +25,7 @@ def field(number, content):
     return bytes([number << 3 | 2, len(content)]) + content
 
 
-class Console(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.page = Page()
-        cls.addClassCleanup(cls.page.close)
-
-    def start(self, *flags):
-        self.use(self.enterContext(Server(METASTORE, [*FLAGS, *flags])))
-
-    def use(self, server):
-        self.server = server
-        self.http = HttpClient(self, server.endpoint)
-        self.page.open("about:blank")
-        self.page.events.clear()
-
-    def visit(self, view=None, **parameters):
-        self.page.visit(self.server.endpoint)
-        if view:
-            self.page.go(view, **parameters)
-
-    def tearDown(self):
-        self.assertEqual(self.page.errors(), [])
-        self.assertEqual([url for url in self.page.requests() if f"://{HOST}:" not in url], [])
-
-    def put(self, key, value="", **more):
-        return int(self.http.call("kv/put", key=b64(key), value=b64(value), **more)["header"]["revision"])
-
-    def record(self, key):
-        return self.http.call("kv/range", key=b64(key))["kvs"][0]
-
-    def value(self, key):
-        return base64.b64decode(self.record(key)["value"])
-
-    def login(self, user):
-        return {"Authorization": self.http.call("auth/authenticate", name=user, password=PASSWORD)["token"]}
-
+class Console(Case):
     def test_a_runaway_client_among_ten_and_its_prefix_are_named_first(self):
         self.start()
         self.http.enable_auth("app/")
@@ -275,6 +237,28 @@ class Console(unittest.TestCase):
         page.sees("Show more")
         self.assertLess(page.evaluate(f"{page.all(LINES)}.length"), 5000)
 
+    def test_an_object_that_a_real_apiserver_has_written_is_readable(self):
+        """kube-apiserver 1.34.3 has stored pod.bin, under /registry/pods/default/web-0."""
+        self.start()
+        self.put("pod", Path(__file__).with_name("pod.bin").read_bytes())
+        self.visit("key", key="pod")
+        lines = self.page.until(f"{self.page.all(LINES)}.map(line => line.textContent.trim())")
+        self.assertEqual(lines[:5], ["apiVersion: v1", "kind: Pod", "1 {", '1: "web-0"', '2: ""'])
+        for line in '2: "山田\u3000太郎"', '2: "nginx:1.27"', "3: 8080":
+            self.assertIn(line, lines)
+
+    def test_ordinary_text_of_any_script_is_shown_and_edited_as_it_is(self):
+        self.start()
+        page = self.page
+        self.visit()
+        for number, text in enumerate(["山田\u3000太郎", "می\u200cخواهم", "Prix\u00a0: 10\u202f€", "❤\ufe0f 👩\u200d💻"]):
+            for key, value in (f"text{number}", text), (f"json{number}", f'{{"a":"{text}\\n"}}'):
+                self.put(key, value)
+                page.go("key", key=key)
+                page.sees(text, ".listing")
+                page.click("Edit")
+                self.assertEqual(page.evaluate("document.querySelector('textarea').value"), value)
+
     def test_history_differences_and_a_restore_reach_behind_a_deletion_and_end_at_the_compaction(self):
         self.start()
         for value in "lost", "one\ntwo", "one\n2":
@@ -327,40 +311,6 @@ class Console(unittest.TestCase):
         page.click("Save")
         page.sees("Saved.")
         self.assertEqual(self.value("never"), b"now")
-
-    def test_an_edit_fails_if_the_key_has_changed_and_keeps_the_lease(self):
-        self.start()
-        self.http.call("lease/grant", ID=7, TTL=600)
-        self.put("k", "first", lease=7)
-        page = self.page
-        self.visit("key", key="k")
-        page.click("Edit")
-        page.fill("textarea", "mine \\x41 é")
-        self.put("k", "theirs", lease=7)
-        page.click("Reload")
-        page.lists(LINES, ["theirs"])
-        page.click("Save")
-        page.sees("Not saved: the key has changed meanwhile.")
-        self.assertEqual(self.value("k"), b"theirs")
-        page.click("Save over revision 3")
-        page.sees("Saved.")
-        self.assertEqual((self.value("k").decode(), self.record("k")["lease"]), ("mine \\x41 é", "7"))
-
-    def test_a_watch_goes_on_without_a_gap_after_a_restart(self):
-        self.start()
-        page = self.page
-        self.visit("watch", prefix="w/")
-        page.sees("live", panel("Changes"))
-        self.http.put_all(["w/a", "other"], "1")
-        page.column("Changes", 4, ["w/a"])
-        self.server.kill()
-        page.sees("connecting", panel("Changes"))
-        self.server.start()
-        self.put("w/a", "2")
-        self.http.call("kv/deleterange", key=b64("w/a"))
-        page.column("Changes", 3, ["delete", "put", "create"])
-        page.click("Stop")
-        wait_until(lambda: json.loads(self.http.request("GET", "/accounting/cluster")[1])["watchers"] == 0)
 
     def test_over_tls_the_console_works_although_cors_does_not_name_it(self):
         *ports, port = free_ports(3)
@@ -423,6 +373,46 @@ class Console(unittest.TestCase):
         page.go("leases", id="xyz")
         page.sees("16 hexadecimal digits")
 
+    def test_plain_keys_are_no_lock_and_a_search_that_may_miss_a_lock_says_so(self):
+        self.start()
+        self.http.put_all(["plain/a", "plain/b"])
+        self.http.call("lease/grant", ID=7, TTL=600)
+        for key in range(15):
+            self.put(f"a/{key}", lease=7)
+        self.http.call("lock/lock", name=b64("z"), lease=7)
+        page = self.page
+        self.visit("locks", name="plain")
+        page.sees("This is no lock")
+        page.lists("main .tag", [])
+        page.go("locks")
+        page.sees("Only the first ten keys of 1 lease were searched.")
+        page.go("locks", name="z")
+        page.column("Holder and waiters", 1, ["holder"])
+
+    def test_every_view_fits_a_window_of_375_pixels(self):
+        self.start()
+        long = "/registry/" + "a-long-name-" * 8
+        self.http.call("lease/grant", ID=2**62, TTL=600)
+        self.http.call("lock/lock", name=b64(long), lease=2**62)
+        for _ in range(2):
+            self.put(long + "/k", "value " * 100)
+        self.put(long + "/gone")
+        self.delete(long + "/gone")
+        page = self.page
+        self.addCleanup(page.resize, 1360, 860)
+        page.resize(375, 667)
+        self.visit()
+        for view, parameters, title in [
+                ("cluster", {}, "Members"), ("load", {}, "Clients"), ("keys", {"deleted": "yes"}, "Deleted keys"),
+                ("key", {"key": long + "/k"}, "Value"), ("watch", {"prefix": "/", "since": 2}, "Changes"),
+                ("leases", {}, "Leases"), ("leases", {"id": f"{2**62:x}"}, "Keys"), ("locks", {}, "Locks"),
+                ("locks", {"name": long}, "Holder and waiters"), ("undo", {"prefix": long}, "To bring back")]:
+            page.go(view, **parameters)
+            page.until(f"document.querySelector('{panel(title)} :is(td, .listing)') !== null")
+            self.assertEqual(page.evaluate("document.documentElement.scrollWidth <= innerWidth && "
+                                           f"{page.all('nav a')}.every(tab => tab.getBoundingClientRect().right <= 375)"),
+                             True, (view, parameters))
+
     def test_no_view_reads_all_keys(self):
         self.start("--max-txn-ops=30000", "--max-request-bytes=9000000")
         self.http.call("lease/grant", ID=7, TTL=600)
@@ -431,7 +421,7 @@ class Console(unittest.TestCase):
         self.visit()
         for view, parameters, text in [("cluster", {}, "flat/"), ("load", {}, "flat/"), ("keys", {}, "and a sample"),
                                        ("keys", {"order": "key"}, "More"), ("leases", {}, "30,000"),
-                                       ("leases", {"id": "7"}, "30,000 keys"), ("locks", {}, "None is held."),
+                                       ("leases", {"id": "7"}, "30,000 keys"), ("locks", {}, "None was found."),
                                        ("locks", {"name": "flat"}, "too many keys")]:
             self.page.go(view, **parameters)
             self.page.sees(text, "main")
@@ -452,7 +442,7 @@ class Console(unittest.TestCase):
         page.sees("Enter a prefix")
         page.press("/", "a", "/", "1", "Enter")
         page.sees("live", panel("Changes"))
-        self.assertEqual(page.evaluate("location.hash"), "#watch?prefix=a/1")
+        self.assertEqual(page.evaluate("location.hash"), "#watch?prefix=a/1&since=4")
         page.press("p")
         page.sees("Paused.", "#banners")
         for theme, is_bright in ("dark", False), ("light", True):

@@ -46,6 +46,7 @@ class Browser:
         self._last = 0
         self._rest = b""
         self.events = []
+        self.agrees = True  # To each question of the page.
         target = self.call("Target.createTarget", url="about:blank")["targetId"]
         self._session = self.call("Target.attachToTarget", targetId=target, flatten=True)["sessionId"]
         for domain in ("Page", "Runtime", "Log", "Network"):
@@ -63,21 +64,28 @@ class Browser:
         os.close(self._asked)
         os.close(self._told)
 
-    def call(self, method, **parameters):
+    def _send(self, method, **parameters):
         self._last += 1
         message = {"id": self._last, "method": method, "params": parameters}
         if self._session is not None:
             message["sessionId"] = self._session
         os.write(self._asked, json.dumps(message).encode() + b"\0")
-        answer = self._wait(lambda told: told.get("id") == self._last)
+        return self._last
+
+    def call(self, method, **parameters):
+        number = self._send(method, **parameters)
+        answer = self._wait(lambda told: told.get("id") == number)
         if "error" in answer:
             raise RuntimeError(f"{method}: {answer['error']}")
         return answer["result"]
 
     def open(self, address):
-        """Open the page and wait until it is loaded."""
+        self.load("Page.navigate", url=address)
+
+    def load(self, method, **parameters):
+        """Call the method, and wait until the page is loaded."""
         self.events = [event for event in self.events if event.get("method") != "Page.loadEventFired"]
-        self.call("Page.navigate", url=address)
+        self.call(method, **parameters)
         if not self._heard("Page.loadEventFired"):
             self._wait(lambda told: told.get("method") == "Page.loadEventFired")
         # That event may have been the former page's.
@@ -100,6 +108,10 @@ class Browser:
                   if event["params"]["entry"]["level"] in ("error", "warning")]
         return wrong
 
+    def questions(self):
+        """Return what the page has asked. The browser words the question before an unload, so that one is empty."""
+        return [event["params"]["message"] for event in self._heard("Page.javascriptDialogOpening")]
+
     def requests(self):
         """Return the requested addresses, except data URLs."""
         asked = [event["params"]["request"]["url"] for event in self._heard("Network.requestWillBeSent")]
@@ -116,6 +128,8 @@ class Browser:
                 text, self._rest = self._rest.split(b"\0", 1)
                 told = json.loads(text)
                 self.events.append(told)
+                if told.get("method") == "Page.javascriptDialogOpening":
+                    self._send("Page.handleJavaScriptDialog", accept=self.agrees)
                 if is_wanted(told):
                     return told
             ready, _, _ = select.select([self._told], [], [], max(0, deadline - time.monotonic()))

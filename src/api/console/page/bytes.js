@@ -6,7 +6,11 @@ const utf8Run = new RegExp('((?:[^\\x80-\\xff]|[\\xc2-\\xdf][\\x80-\\xbf]|' +
   '(?:\\xf0[\\x90-\\xbf]|[\\xf1-\\xf3][\\x80-\\xbf]|\\xf4[\\x80-\\x8f])[\\x80-\\xbf]{2}){1,4096})');
 // Controls, marks of direction, and what else takes no room or looks like a space.
 const hidden = /((?:(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}])+)/u;
-const hiddenInLines = /((?:(?![ \n\t])[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}])+)/u;
+// Prose has other spaces, joiners, selectors, soft hyphens and the marks for one letter's direction. Flags have tags.
+const inProse = /[\n\t\p{Zs}\p{Variation_Selector}\p{Join_Control}\u00ad\u0600-\u0605\u061c\u06dd\u180e\u200e\u200f]/u;
+const inFlag = /(?<=\u{1f3f4}[\u{e0020}-\u{e007e}]{0,6})[\u{e0020}-\u{e007f}]/u;
+const hiddenInLines = new RegExp(
+  `((?:(?!${inProse.source}|${inFlag.source})[\\p{C}\\p{Z}\\p{Default_Ignorable_Code_Point}])+)`, 'u');
 const decoder = new TextDecoder('utf-8', {ignoreBOM: true});
 
 export function toArray(bytes) {
@@ -20,14 +24,17 @@ export const fromBase64 = text => atob(text ?? '');
 export const hexOf = byte => byte.charCodeAt(0).toString(16).padStart(2, '0');
 const escaped = bytes => ({text: Array.from(bytes, byte => '\\x' + hexOf(byte)).join(''), isEscape: true});
 
-/** Splits bytes into text and escapes: [{text, isEscape}]. With `hasLines`, line feeds and tabs count as text. */
+/** Splits bytes into text and escapes: [{text, isEscape}]. With `hasLines`, all of prose counts as text. */
 export function segments(bytes, hasLines = false) {
   const ofText = run => decoder.decode(toArray(run)).split(hasLines ? hiddenInLines : hidden)
     .map((text, at) => at % 2 ? escaped(fromText(text)) : {text});
   return bytes.split(utf8Run).flatMap((run, at) => at % 2 ? ofText(run) : escaped(run)).filter(part => part.text);
 }
 
-export const isText = (bytes, hasLines = true) => segments(bytes, hasLines).every(part => !part.isEscape);
+export const isText = bytes => segments(bytes, true).every(part => !part.isEscape);
+/** Whether it is not UTF-8, or has other controls than those of lines. */
+export const isBinary = bytes =>
+  bytes.split(utf8Run).some((run, at) => at % 2 ? /[^\P{Cc}\t\n\r]/u.test(toText(run)) : run);
 export const toText = bytes => decoder.decode(toArray(bytes));
 
 /** The notation of input fields and addresses. fromNotation() gives the same bytes back. */

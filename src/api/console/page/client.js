@@ -17,6 +17,7 @@ export class Failure extends Error {
   /** A certificate can name a user that does not exist. */
   get isDenied() { return ['permission denied', 'user name not found'].includes(this.message); }
   get isCompacted() { return this.message.endsWith('has been compacted'); }
+  get isFuture() { return this.message.endsWith('is a future revision'); }
   get lacksQuorum() { return this.code === 4 || this.code === 14; }
 }
 
@@ -27,6 +28,23 @@ export function setSession(user = '', token = '', basic = '') {
   Object.assign(session, {user, token, basic});
   if (token) sessionStorage.setItem('session', JSON.stringify({user, token}));
   else sessionStorage.removeItem('session');
+}
+
+/** `ask` lets the user sign in, and resolves to true if that is the same user as before. */
+export const login = {ask: null};
+
+/** The one place for a dead token: `attempt` is repeated after a new login. The member has refused it whole. */
+export async function withLogin(attempt) {
+  for (;;) {
+    const {user, token} = session;
+    try {
+      return await attempt();
+    } catch (failure) {
+      if (!failure.needsLogin || session.basic) throw failure;
+      const hasNewToken = session.user === user && session.token !== token;
+      if (!hasNewToken && !await login.ask()) throw failure;
+    }
+  }
 }
 
 async function request(path, authorization, {headers, ...options} = {}) {
@@ -44,27 +62,30 @@ async function request(path, authorization, {headers, ...options} = {}) {
   throw new Failure(message, code);
 }
 
-export const call = async (route, body = {}, headers = {}) =>
-  JSON.parse(await request('v3/' + route, session.token, {method: 'POST', body: JSON.stringify(body), headers}));
+const post = async (route, body, token, headers) =>
+  JSON.parse(await request('v3/' + route, token, {method: 'POST', body: JSON.stringify(body), headers}));
+const withLeader = {'grpc-metadata-hasleader': 'true'};
+
+export const call = (route, body = {}, headers = {}) => withLogin(() => post(route, body, session.token, headers));
 
 /** For calls that need a leader: without one they fail soon. */
-export const callLeader = (route, body) => call(route, body, {'grpc-metadata-hasleader': 'true'});
+export const callLeader = (route, body) => call(route, body, withLeader);
 
-export async function accounting(page, parameters = {}, authorization = session.basic || session.token) {
+export async function accounting(page, parameters = {}) {
   const query = Object.entries(parameters).filter(([, value]) => value)
     .map(([name, value]) => `${name}=${toPercent(String(value))}`);
-  return JSON.parse(await request(`accounting/${page}?${query.join('&')}`, authorization));
+  const path = `accounting/${page}?${query.join('&')}`;
+  return JSON.parse(await withLogin(() => request(path, session.basic || session.token)));
 }
 
 /** Without a quorum there is no token. The accounting then checks the password at each request. */
 export async function signIn(user, password) {
-  setSession();
   try {
-    setSession(user, (await callLeader('auth/authenticate', {name: user, password})).token);
+    setSession(user, (await post('auth/authenticate', {name: user, password}, '', withLeader)).token);
   } catch (failure) {
     if (!failure.lacksQuorum) throw failure;
     const basic = 'Basic ' + btoa(fromText(`${user}:${password}`));
-    await accounting('cluster', {}, basic);
+    await request('accounting/cluster', basic);
     setSession(user, '', basic);
   }
 }
@@ -93,6 +114,7 @@ export async function putUnlessChanged(key, value, seen) {
 /**
  * Passes each response of a watch, and its size, to `onResponse`, until that returns something, which is the result.
  * A response with the watch_id -1 says that all events so far were sent. `signal` ends it without a result.
+ * Call it in withLogin().
  * It uses a WebSocket, because a browser has only six connections for plain requests to a host.
  */
 export function watch(create, signal, onResponse) {
@@ -134,10 +156,11 @@ export async function deletions(keys, from, signal) {
   const eventsMax = 20000;
   const records = [];
   const create = {...keys, start_revision: Math.max(from, 1), filters: ['NOPUT']};
-  const last = await watch(create, signal, response => {
+  const last = await withLogin(() => watch(create, signal, response => {
+    if (response.created) records.length = 0;
     for (const event of response.events ?? []) records.push(recordOf(event.kv));
     return (response.watch_id === '-1' || response.canceled || records.length >= eventsMax) && response;
-  });
+  }));
   if (last?.compact_revision) return deletions(keys, Number(last.compact_revision), signal);
   return {records: records.reverse(), from: create.start_revision, isCut: records.length >= eventsMax};
 }

@@ -4,9 +4,10 @@ import {fromPercent, fromText} from './bytes.js';
 import {charts} from './chart.js';
 import {accounting} from './client.js';
 import {cluster, currentFacts} from './cluster.js';
-import {address, bar, h, name, note, panel, prefixLink, table, tag} from './dom.js';
+import {bar, h, name, note, panel, prefixLink, table, tag} from './dom.js';
 import {count, duration, percent, plural, rate, size} from './format.js';
 import {clientName, weight} from './load_view.js';
+import {address} from './place.js';
 import {live, load, repeat} from './refresh.js';
 
 const tile = (title, value, ...details) =>
@@ -116,7 +117,7 @@ function scope(facts) {
     facts.members.length > 1 && 'Each other member has its own console, and metastore top --cluster adds them up.');
 }
 
-export function clusterView(_, signal) {
+export function clusterView({signal}) {
   const plots = h('div.columns');
   if (cluster.isRoot) repeat(signal, () => load(plots, () => graphs(plots)));
   return [live('div.tiles', signal, () => stateTiles(currentFacts())),

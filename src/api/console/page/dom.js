@@ -1,6 +1,7 @@
 // Builds elements. Strings always become text nodes, so no key or value can become markup.
 
 import {boundary, fromNotation, segments, toNotation} from './bytes.js';
+import {address, go} from './place.js';
 
 const svgTags = new Set(['svg', 'path', 'line']);
 const handlers = ['onclick', 'onsubmit', 'onchange', 'onpointermove', 'onpointerleave'];
@@ -60,16 +61,12 @@ export function name(bytes, lengthMax = 300) {
     marked(shown.replaceAll('\\', '\\\\')), shown !== bytes && '…');
 }
 
-/** The address of a view. The values of `parameters` are bytes or numbers. */
-export function address(view, parameters = {}) {
-  const given = Object.entries(parameters).filter(([, value]) => value);
-  const query = new URLSearchParams(given.map(([key, value]) => [key, toNotation(String(value))]));
-  return `#${view}${given.length ? '?' : ''}${String(query).replaceAll('%2F', '/')}`;
-}
-
 export const keyLink = (key, label = key) => h('a', {href: address('key', {key})}, name(label));
 export const prefixLink = prefix => h('a', {href: address('keys', {prefix})}, prefix ? name(prefix) : 'all keys');
 export const button = (label, onclick, attributes = {}) => h('button', {type: 'button', onclick, ...attributes}, label);
+/** A button that writes. It ignores the second click of a double click, which was meant for what stood there before. */
+export const writeButton = (label, onclick) =>
+  button(label, event => event.detail < 2 && onclick(), {class: 'primary'});
 export const note = (...text) => h('p.note', text);
 export const tag = (text, tone = '') => h(`span.tag.${tone}`, text);
 export const bar = (share, tone = '') =>
@@ -103,7 +100,7 @@ export function searchForm(label, bytes, actions) {
     spellcheck: 'false', autocomplete: 'off'});
   const onsubmit = event => {
     event.preventDefault();
-    location.hash = actions[event.submitter?.textContent ?? Object.keys(actions)[0]](fromNotation(field.value));
+    go(actions[event.submitter?.textContent ?? Object.keys(actions)[0]](fromNotation(field.value)));
   };
   return h('form.search', {onsubmit}, field, Object.keys(actions).map(action => h('button', action)));
 }

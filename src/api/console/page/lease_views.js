@@ -4,8 +4,9 @@
 import {fromBase64, fromPercent} from './bytes.js';
 import {accounting, callLeader, keysBelow, range} from './client.js';
 import {cluster} from './cluster.js';
-import {address, bar, button, h, keyLink, name, note, panel, searchForm, table, tag} from './dom.js';
-import {count, duration, hexId, plural} from './format.js';
+import {bar, button, h, keyLink, name, note, panel, prefixLink, searchForm, table, tag} from './dom.js';
+import {clock, count, duration, hexId, plural} from './format.js';
+import {address} from './place.js';
 import {live, load} from './refresh.js';
 
 const leasesAPage = 25;
@@ -37,7 +38,8 @@ async function leasePage(from) {
 function oneLease(id, signal) {
   const keys = h('div');
   const show = (all, total, more) => panel('Keys', [h('span', plural(total, 'key') +
-    (total > Math.min(all.length, rowsMax) ? `, the first ${Math.min(all.length, rowsMax)} shown` : '')), more],
+    (total > Math.min(all.length, rowsMax) ? `, the first ${Math.min(all.length, rowsMax)} shown` : ''),
+  `, as of ${clock(Date.now())}`), more],
   table([['Key', keyLink, 'wide']], all.slice(0, rowsMax), 'No key has this lease.'));
   const listAll = async () => {
     const all = ((await timeToLive(id, true)).keys ?? []).map(fromBase64);
@@ -56,19 +58,22 @@ function oneLease(id, signal) {
   load(keys, listFirst, ifDenied);
   return [live('div', signal, async () => {
     const time = await timeToLive(id);
+    keys.hidden = time.TTL < 0;
     return panel('Lease', '', time.TTL < 0 ? note('This lease has ended, or never existed.') : h('dl.facts',
       [['Id', h('span.name', id)], ['Granted', duration(Number(time.grantedTTL))], ['Remaining', remaining(time)]]
         .map(([title, content]) => h('div', h('dt', title), h('dd', content)))));
   }), keys];
 }
 
-export function leasesView({id = '', from = ''}, signal) {
+export function leasesView({parameters: {id = '', from = ''}, signal}) {
   const content = !id ? live('div', signal, () => leasePage(from), 'The list needs the role root. Enter an id instead.')
     : /^-?[0-9a-f]{1,16}$/i.test(id) ? oneLease(id.toLowerCase().replace(/^(-?)0+(?=.)/, '$1'), signal)
       : h('p.note.bad', 'The id of a lease has up to 16 hexadecimal digits.');
   const form = searchForm('Id in hexadecimal', id, {Open: text => address('leases', {id: text.trim()})});
   return [h('div.title', h('h1', 'Leases'), form), content];
 }
+
+const isContender = record => Boolean(record.lease) && record.key.endsWith('/' + hexId(record.lease));
 
 /** The contenders of a lock, the holder first. */
 async function queueOf(lock, limit) {
@@ -81,8 +86,15 @@ async function queueOf(lock, limit) {
 
 async function oneLock(lock) {
   const {records, count: total} = await queueOf(lock, rowsMax);
+  if (records.length && !records.some(isContender)) {
+    return panel('Holder and waiters', plural(total, 'key'),
+      note('This is no lock: the keys below ', prefixLink(lock + '/'), ' are not named after their leases.'));
+  }
+  // The recipe waits for every older key, whoever has put it.
+  const placeOf = record => !isContender(record) ? tag('other key, blocks later ones', 'warn')
+    : record === records[0] ? tag('holder', 'good') : `waiter ${records.indexOf(record)}`;
   return panel('Holder and waiters', plural(total, 'key'), table([
-    ['Place', record => record === records[0] ? tag('holder', 'good') : `waiter ${records.indexOf(record)}`],
+    ['Place', placeOf],
     ['Key', record => keyLink(record.key), 'half'], ['Value', record => name(record.value, 100), 'half'],
     ['Lease', record => record.lease ? leaseLink(hexId(record.lease)) : tag('none', 'warn')],
     ['Since revision', record => count(record.created), 'number']],
@@ -92,7 +104,7 @@ async function oneLock(lock) {
 /** Looks through a part of the leases, from `from` on, until it has found a page of locks. */
 async function lockPage(from) {
   const names = new Set();
-  let next = from, searched = 0, page;
+  let next = from, searched = 0, inPart = 0, page;
   do {
     page = await accounting('leases', {from: next, limit: 500});
     for (const lease of page.leases) {
@@ -102,21 +114,25 @@ async function lockPage(from) {
       for (const key of keys) names.add(key.slice(0, key.lastIndexOf('/')));
       next = page.next;
       ++searched;
+      if (lease.keys > lease.first_keys.length) ++inPart;
     }
   } while (next && names.size < leasesAPage && searched < 5000);
   const queues = (await Promise.all([...names].map(lock => queueOf(lock, 1)))).filter(queue => queue.records.length)
     .sort((a, b) => b.count - a.count || (a.lock < b.lock ? -1 : 1));
   const columns = [['Lock or election', ({lock}) => h('a', {href: address('locks', {name: lock})}, name(lock)), 'half'],
     ['Waiters', queue => count(queue.count - 1), 'number'],
-    ['Holder\'s lease', ({records: [holder]}) => holder.lease ? leaseLink(hexId(holder.lease)) : tag('none', 'warn')],
-    ['Holder\'s value', ({records: [holder]}) => name(holder.value, 100), 'half'],
+    ['Holder\'s lease', ({records: [first]}) =>
+      isContender(first) ? leaseLink(hexId(first.lease)) : tag('another key blocks it', 'warn')],
+    ['Holder\'s value', ({records: [first]}) => isContender(first) && name(first.value, 100), 'half'],
     ['Since revision', ({records: [holder]}) => count(holder.created), 'number']];
   return panel('Locks', [h('span', `${count(searched)} of ${plural(page.count, 'lease')} searched`),
     next && h('a.button', {href: address('locks', {from: next})}, 'Search on')],
-  table(columns, queues, 'None is held.'));
+  h('div', table(columns, queues, inPart || next ? 'None was found.' : 'None is held.')),
+  inPart > 0 && note(`Only the first ten keys of ${plural(inPart, 'lease')} were searched. `,
+    'Enter the name of a lock that is missing.'));
 }
 
-export function locksView({name: lock = '', from = ''}, signal) {
+export function locksView({parameters: {name: lock = '', from = ''}, signal}) {
   const form = searchForm('Name of a lock', lock, {Open: text => address('locks', {name: text.replace(/\/$/, '')})});
   return [h('div.title', h('h1', lock ? ['Lock ', name(lock)] : 'Locks and elections'), form),
     lock ? live('div', signal, () => oneLock(lock), 'Your user may not read the keys of this lock.')

@@ -2,8 +2,9 @@
 
 import {fromPercent} from './bytes.js';
 import {accounting} from './client.js';
-import {address, bar, h, name, panel, prefixLink, table} from './dom.js';
+import {bar, h, name, panel, prefixLink, table} from './dom.js';
 import {clock, count, duration, percent, plural, rate, size} from './format.js';
+import {address} from './place.js';
 import {live} from './refresh.js';
 
 const windows = {10: '10 s', 60: '1 min', 300: '5 min'};
@@ -80,7 +81,7 @@ function slowest({slowest: rows}) {
   rows, 'No request was slow.'));
 }
 
-export function loadView({seconds}, signal) {
+export function loadView({parameters: {seconds}, signal}) {
   if (!Object.hasOwn(windows, seconds)) seconds = '60';
   const tables = async () => {
     const top = await accounting('top', {seconds, limit: 10});

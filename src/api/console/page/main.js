@@ -1,20 +1,22 @@
-// The frame around the views: addresses, the state of the member, the login and the keyboard.
+// The frame around the views: the tabs, the state of the member, and the keyboard.
 
-import {fromNotation, fromText} from './bytes.js';
-import {call, session, setSession, signIn} from './client.js';
+import {fromText} from './bytes.js';
+import {call, login, session, setSession} from './client.js';
 import {cluster, readCluster} from './cluster.js';
 import {clusterView} from './cluster_view.js';
-import {address, button, h, name, tag, update} from './dom.js';
+import {button, h, name, tag, update} from './dom.js';
 import {clock, count} from './format.js';
 import {keyView} from './key_view.js';
 import {leasesView, locksView} from './lease_views.js';
 import {loadView} from './load_view.js';
-import {explain, problem, refreshing, repeat} from './refresh.js';
+import {askForLogin} from './login.js';
+import {address, begin, go, show} from './place.js';
+import {explain, refreshing, repeat} from './refresh.js';
 import {treeView} from './tree_view.js';
 import {undoView} from './undo_view.js';
 import {watchView} from './watch_view.js';
 
-/** Each takes its parameters and a signal that ends it, and returns its elements. */
+/** Each takes its Place, and returns its elements. */
 const views = new Map([['cluster', clusterView], ['load', loadView], ['keys', treeView], ['key', keyView],
   ['watch', watchView], ['leases', leasesView], ['locks', locksView], ['undo', undoView]]);
 const tabs = ['cluster', 'load', 'keys', 'watch', 'leases', 'locks'];
@@ -24,21 +26,15 @@ const tokenRenewalMs = 30000;
 
 const element = id => document.getElementById(id);
 const titleOf = tab => tab[0].toUpperCase() + tab.slice(1);
-let ending = new AbortController();
 let answeredAt = null;
 
-function showView() {
-  ending.abort();
-  ending = new AbortController();
-  const [, asked, query] = /^#?([^?]*)(.*)/.exec(location.hash);
-  const view = views.has(asked) ? asked : tabs[0];
-  const parameters = [...new URLSearchParams(query)].map(([key, value]) => [key, fromNotation(value)]);
+function showView(place) {
+  const view = views.has(place.view) ? place.view : tabs[0];
   const current = view === 'undo' ? 'keys' : view;
   update(element('views'), tabs.map(tab =>
     h('a', {href: address(tab), 'aria-current': tab.startsWith(current) && 'page'}, titleOf(tab))));
   if (!cluster.facts) return;
-  const content = views.get(view)(Object.fromEntries(parameters), ending.signal);
-  element('view').replaceChildren(h(`div.stack.${view}`, content));
+  element('view').replaceChildren(h(`div.stack.${view}`, views.get(view)(place)));
   element('view').focus({preventScroll: true});
 }
 
@@ -48,7 +44,7 @@ function showState() {
   const role = trouble ? tag('no answer', 'bad') : !facts?.leader_id ? tag('no leader', 'bad')
     : tag(facts.leader_id === facts.member_id ? 'leader' : self?.is_learner ? 'learner' : 'follower', 'good');
   const user = session.user ? [name(fromText(session.user)), button('Sign out', signOut)]
-    : facts?.is_auth_enabled && [h('span.quiet', 'by certificate'), button('Sign in', askForLogin)];
+    : facts?.is_auth_enabled && [h('span.quiet', 'by certificate'), button('Sign in', login.ask)];
   update(element('state'), facts && [h('strong', name(fromText(self?.name ?? facts.member_id))), role,
     h('span.quiet', `revision ${count(facts.revision)}`),
     button('Pause', togglePause, {'aria-pressed': String(refreshing.isPaused)}), user]);
@@ -60,7 +56,7 @@ function showState() {
     [...new Set(facts?.alarms.map(({alarm}) => alarm))].map(alarm => banner('bad', `Alarm ${alarm}.`,
       alarmEffects[alarm], ' ', alarm === 'NOSPACE' && h('a', {href: address('keys')}, 'See what fills it'))),
     session.basic && banner('warn', 'Signed in without a quorum.', 'Only the accounting is open to you. ',
-      facts?.leader_id && button('Sign in again', askForLogin)),
+      facts?.leader_id && button('Sign in again', login.ask)),
     refreshing.isPaused && banner('warn', 'Paused.', 'Nothing refreshes by itself.'));
   document.title = `${self ? self.name + ' · ' : ''}MetaStore`;
 }
@@ -75,45 +71,26 @@ function signOut() {
   location.reload();
 }
 
-/** The view stays behind the dialog, so an expired token costs no edit. */
-function askForLogin() {
-  if (document.querySelector('dialog')) return;
-  const user = h('input', {name: 'user', autocomplete: 'username', required: true, value: session.user});
-  const password = h('input', {name: 'password', type: 'password', autocomplete: 'current-password'});
-  const submit = h('button.primary', 'Sign in');
-  const message = h('div');
-  const former = session.basic ? null : session.user;
-  const onsubmit = async event => {
-    event.preventDefault();
-    submit.disabled = true;
-    update(message, h('p.note', 'Signing in…'));
-    try {
-      await signIn(user.value, password.value);
-      if (user.value !== former) cluster.facts = null;
-      cluster.isRoot = true;
-      await poll();
-      dialog.close();
-    } catch (failure) {
-      update(message, problem(failure, 'Without a quorum, only a user with the role root can sign in.'));
-    }
-    submit.disabled = false;
-  };
-  const dialog = h('dialog', {'aria-label': 'Sign in'}, h('form.stack', {onsubmit}, h('h1', 'Sign in'),
-    h('label', 'User', user), h('label', 'Password', password), submit, message));
-  dialog.addEventListener('close', () => dialog.remove());
-  document.body.append(dialog);
-  dialog.showModal();
-}
+/** Another user starts with a new view, and gets none of the former one's requests. All waiting requests share this. */
+let asking = null;
+login.ask = () => asking ??= askForLogin().then(outcome => {
+  asking = null;
+  if (outcome === 'other') {
+    Object.assign(cluster, {facts: null, isRoot: true});
+    poll();
+  }
+  return outcome === 'same';
+});
 
 async function poll() {
   const isFirst = !cluster.facts;
   try {
     await readCluster();
     [cluster.trouble, answeredAt] = [null, Date.now()];
-    if (isFirst) showView();
+    if (isFirst) show();
   } catch (failure) {
-    if (failure.needsLogin) askForLogin();
-    else cluster.trouble = failure;
+    if (!failure.needsLogin) cluster.trouble = failure;
+    else if (session.basic) login.ask();
   }
   showState();
 }
@@ -126,7 +103,7 @@ function stepRow(step) {
   (row?.querySelector('a') ?? row?.querySelector('button'))?.focus();
 }
 
-const shortcuts = new Map([...tabs.map((tab, at) => [String(at + 1), () => location.hash = address(tab)]),
+const shortcuts = new Map([...tabs.map((tab, at) => [String(at + 1), () => go(address(tab))]),
   ['/', () => document.querySelector('.search input')?.select()],
   ['j', () => stepRow(1)], ['k', () => stepRow(-1)], ['p', togglePause]]);
 
@@ -143,9 +120,8 @@ function onKey(event) {
   action();
 }
 
-addEventListener('hashchange', showView);
 addEventListener('keydown', onKey);
-showView();
-repeat(new AbortController().signal, async () => document.querySelector('dialog') || await poll());
+begin(showView);
+repeat(new AbortController().signal, async () => asking ?? await poll());
 // The accounting does not prolong a token, and a call of the gateway does. The next poll reports a failure.
 setInterval(() => session.token && Promise.allSettled([call('maintenance/status')]), tokenRenewalMs);

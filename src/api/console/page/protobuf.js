@@ -36,7 +36,7 @@ function linesOf(fields, depth) {
   return fields.flatMap(({number, value}) => {
     if (typeof value === 'bigint') return `${indent}${number}: ${value}`;
     // The wire does not tell a string from a message. Text on one line is most likely a string.
-    const inner = depth < depthMax && !isText(value, false) && fieldsOf(value);
+    const inner = depth < depthMax && (/[\n\t]/.test(value) || !isText(value)) && fieldsOf(value);
     if (!inner) return `${indent}${number}: "${value.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`;
     return [`${indent}${number} {`, ...linesOf(inner, depth + 1), `${indent}}`];
   });

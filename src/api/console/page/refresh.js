@@ -11,6 +11,10 @@ export function explain(failure, ifDenied = 'Your user has no permission for thi
   if (!(failure instanceof Failure)) throw failure;
   if (failure.isDenied) return ifDenied;
   if (failure.needsLogin && session.basic) return 'This needs a token, and no token is issued without a quorum.';
+  if (failure.needsLogin) return 'You are not signed in.';
+  if (failure.message.endsWith('database space exceeded')) {
+    return 'The store is full. Delete keys, and then run etcdctl compact, etcdctl defrag and etcdctl alarm disarm.';
+  }
   if (failure.lacksQuorum) return `This needs a quorum (${failure.message}).`;
   return failure.message.replace(/^./, first => first.toUpperCase()).replace(/\.?$/, '.');
 }

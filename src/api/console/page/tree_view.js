@@ -3,9 +3,10 @@
 import {prefixEnd, toNotation} from './bytes.js';
 import {deletions, keysBelow} from './client.js';
 import {cluster} from './cluster.js';
-import {address, bar, button, crumbs, h, keyLink, name, note, panel, prefixLink, searchForm, table} from './dom.js';
+import {bar, button, crumbs, h, keyLink, name, note, panel, prefixLink, searchForm, table} from './dom.js';
 import {count, percent, plural, size} from './format.js';
 import {readLevel, readableRanges} from './levels.js';
+import {address, go, show} from './place.js';
 import {load} from './refresh.js';
 import {treemap} from './treemap.js';
 import {undoAddress} from './undo_view.js';
@@ -13,6 +14,8 @@ import {undoAddress} from './undo_view.js';
 const colors = 8;
 /** So many of the largest prefixes show their parts in the treemap. */
 const nestedMax = 6;
+/** An address asks for no more, because each page is a request. */
+const restoredPagesMax = 200;
 const bytesOf = row => row.live + row.history;
 const addressOf = child => child.isPrefix ? address('keys', {prefix: child.name}) : address('key', {key: child.name});
 /** The name of a child without the folders above it. */
@@ -21,30 +24,31 @@ const labelOf = child => /[^/]*\/?$/.exec(child.name.slice(-2000))[0];
 class TreeView {
   tree = h('div');
   map = h('div.treemap', {'aria-hidden': 'true'});
-  title = h('div');
   /** The open prefixes, each with its level. */
   open = new Map();
   /** The largest children of the prefix, and of the largest of those. */
   largest = null;
 
-  constructor(parameters) {
-    this.parameters = parameters;
-    this.prefix = parameters.prefix ?? '';
-    this.order = cluster.isRoot && parameters.order !== 'key' ? 'size' : 'key';
+  /** The parameter `open` has a prefix once for each page that was read of it, but not the root's first page. */
+  constructor(place) {
+    this.place = place;
+    this.parameters = place.parameters;
+    this.prefix = this.root = place.parameters.prefix ?? '';
+    this.order = cluster.isRoot && place.parameters.order !== 'key' ? 'size' : 'key';
   }
 
   async begin() {
-    let level = await readLevel(this.prefix, this.order);
-    // A level with a single folder tells nothing.
+    let level = await readLevel(this.root, this.order);
+    // A level with a single folder tells nothing. Only the list descends into it, and actions keep the prefix.
     for (let depth = 0; depth < 8 && level.isComplete && level.children.length === 1; ++depth) {
       if (!level.children[0].isPrefix) break;
-      this.prefix = level.children[0].name;
-      level = await readLevel(this.prefix, this.order);
+      this.root = level.children[0].name;
+      level = await readLevel(this.root, this.order);
     }
-    this.title.replaceChildren(crumbs(this.prefix));
-    this.open.set(this.prefix, level);
+    this.open.set(this.root, level);
+    for (const prefix of this.parameters.open.slice(0, restoredPagesMax)) await this.readPage(prefix);
     if (!cluster.isRoot) return;
-    this.largest = this.order === 'size' ? level : await readLevel(this.prefix, 'size');
+    this.largest = this.order === 'size' ? level : await readLevel(this.root, 'size');
     load(this.map, () => this.cells());
   }
 
@@ -70,7 +74,7 @@ class TreeView {
         parts: parts.has(child) && items(parts.get(child), child.name, this.toneOf(child.name))}))];
     };
     const {width, height} = this.map.getBoundingClientRect();
-    return treemap(items(this.largest, this.prefix), width, height);
+    return treemap(items(this.largest, this.root), width, height);
   }
 
   /** Runs `change`, and shows the tree or why it failed. */
@@ -81,15 +85,23 @@ class TreeView {
     });
   }
 
-  async toggle({name: prefix}) {
-    if (!this.open.delete(prefix)) this.open.set(prefix, await readLevel(prefix, this.order));
+  /** Opens the prefix, or reads more of it. Returns whether that has added a page. */
+  async readPage(prefix) {
+    const level = this.open.get(prefix);
+    if (level && !level.next) return false;
+    const page = await readLevel(prefix, this.order, level?.next);
+    if (this.open.get(prefix) !== level) return false;
+    this.open.set(prefix, level ? {...level, next: page.next, children: [...level.children, ...page.children]} : page);
+    return true;
   }
 
   async extend(prefix) {
-    const level = this.open.get(prefix);
-    const {children, next} = await readLevel(prefix, this.order, level.next);
-    if (this.open.get(prefix) !== level) return;
-    this.open.set(prefix, {...level, next, children: [...level.children, ...children]});
+    if (await this.readPage(prefix)) this.place.remember({open: [...this.parameters.open, prefix]});
+  }
+
+  async toggle({name: prefix}) {
+    if (this.open.delete(prefix)) this.place.remember({open: this.parameters.open.filter(one => one !== prefix)});
+    else await this.extend(prefix);
   }
 
   rows(prefix, depth, tone) {
@@ -117,7 +129,7 @@ class TreeView {
   }
 
   table() {
-    const level = this.open.get(this.prefix);
+    const level = this.open.get(this.root);
     const share = row => bytesOf(row) / bytesOf(level);
     const figure = (title, content, kind = 'number') => [title, row => !row.more && content(row), kind];
     const columns = [['Name', row => this.nameCell(row), 'wide'],
@@ -127,10 +139,11 @@ class TreeView {
     const totals = [plural(level.keys, 'key'),
       cluster.isRoot && ` · ${size(level.live)} live · ${size(level.history)} of history`];
     const choice = cluster.isRoot && h('span.choice', [['size', 'By size'], ['key', 'By name']].map(([order, label]) =>
-      h('a.button', {href: address('keys', {...this.parameters, order}),
+      h('a.button', {href: address('keys', {...this.parameters, order, open: []}),
         'aria-current': order === this.order && 'true'}, label)));
     return panel('Prefixes', [h('span', totals), choice],
-      table(columns, this.rows(this.prefix, 0), 'No key has this prefix.'));
+      h('div', this.root !== this.prefix && note('All of them are below ', prefixLink(this.root), '.')),
+      table(columns, this.rows(this.root, 0), 'No key has this prefix.'));
   }
 }
 
@@ -142,13 +155,14 @@ async function permitted() {
 }
 
 /** The latest deletions below the prefix. It searches a part of the history, and ten times more on request. */
-function deleted(prefix, signal) {
+function deleted(prefix, place) {
   const rowsMax = 200;
   const element = h('div');
   const search = revisions => load(element, async () => {
     element.replaceChildren(panel('Deleted keys', '', note('Reading the history…')));
+    place.remember({deleted: revisions});
     const asked = cluster.facts.revision - revisions;
-    const {records, from, isCut} = await deletions(keysBelow(prefix), asked, signal);
+    const {records, from, isCut} = await deletions(keysBelow(prefix), asked, place.signal);
     const remark = `${isCut ? 'The first ' : ''}${plural(records.length, 'deletion')} since revision ${count(from)}` +
       (records.length > rowsMax ? `, the last ${rowsMax} shown` : '');
     const further = from === asked && from > 1 && !isCut && button('Look further back', () => search(10 * revisions));
@@ -157,14 +171,13 @@ function deleted(prefix, signal) {
       ['', record => h('a', {href: undoAddress(prefix, record.revision)}, 'Undo…'), 'number']],
     records.slice(0, rowsMax), 'None.'));
   }, 'Your user may not read all keys with this prefix.');
-  search(100000);
+  search(place.number('deleted') || 100000);
   return element;
 }
 
-export function treeView(parameters, signal) {
-  const view = new TreeView(parameters);
-  const {prefix} = view;
-  view.title.append(crumbs(prefix));
+export function treeView(place) {
+  const view = new TreeView(place);
+  const {prefix, parameters} = view;
   load(view.tree, async () => {
     try {
       await view.begin();
@@ -176,14 +189,14 @@ export function treeView(parameters, signal) {
   });
   const form = searchForm('Prefix or key', prefix,
     {List: bytes => address('keys', {prefix: bytes}), Open: key => address(key ? 'key' : 'keys', {key})});
-  const go = (target, more) => () => location.hash = address(target, {prefix: view.prefix, ...more});
+  const open = (target, more) => () => go(address(target, {prefix, ...more}));
   const legend = [h('span.legend.plain', 'live'), h('span.legend.plain.hatched', 'history')];
   return [
-    h('div.title', view.title, form,
-      button('Deleted keys', go('keys', {deleted: !parameters.deleted && 'yes'}),
+    h('div.title', crumbs(prefix), form,
+      button('Deleted keys', open('keys', {deleted: !parameters.deleted && 'yes'}),
         {'aria-pressed': String(Boolean(parameters.deleted))}),
-      button('Undo…', go('undo')), button('Watch', go('watch', {run: 'yes'})),
-      button('Reload', () => dispatchEvent(new Event('hashchange')))),
-    parameters.deleted && deleted(prefix, signal),
+      button('Undo…', open('undo')), button('Watch', open('watch', {run: 'yes'})),
+      button('Reload', show)),
+    parameters.deleted && deleted(prefix, place),
     cluster.isRoot ? h('div.columns', view.tree, panel('Bytes', legend, view.map)) : view.tree];
 }

@@ -12,14 +12,15 @@ const readsAtOnce = 32;
 
 const tooLarge = what => new Failure(`${what}, which is too much for this page. Use the command metastore undo`, 8);
 
+/** Records without values. */
 async function keysAt(prefix, revision, signal) {
   const found = [];
   for (let keys = keysBelow(prefix); !signal.aborted;) {
     const page = await range(keys, {revision, keys_only: true, limit: pageKeys});
     if (page.count > keysMax) throw tooLarge(`The prefix has more than ${count(keysMax)} keys`);
-    found.push(...page.records.map(record => record.key));
+    found.push(...page.records);
     if (!page.hasMore) break;
-    keys = {...keys, ...oneKey(found.at(-1) + '\0')};
+    keys = {...keys, ...oneKey(found.at(-1).key + '\0')};
   }
   return found;
 }
@@ -38,28 +39,19 @@ async function recordsAt(keys, revision, signal, onProgress) {
   return records;
 }
 
-/** The revision of the first of these deletions whose key had no lease. Undefined if there is none. */
-export async function firstWithoutLease(deleted, signal) {
-  for (let at = 0; at < deleted.length && !signal.aborted; at += readsAtOnce) {
-    const {responses} = await call('kv/txn', {success: deleted.slice(at, at + readsAtOnce).map(({key, revision}) =>
-      ({request_range: {...oneKey(key), revision: revision - 1, keys_only: true, serializable: true}}))});
-    const found = responses.findIndex(response => response.response_range.kvs?.some(kv => !kv.lease));
-    if (found >= 0) return deleted[at + found].revision;
-  }
-  return undefined;
-}
-
 /**
- * Compares the prefix at `revision` with the present: {writes, leased, later, until}. The first two are records in the
- * order of their creation. `later` has the keys that were deleted after `until`, which is by default the present.
+ * Compares the prefix at `revision` with the present: {writes, leased, later, existing, until}. The first two are
+ * records in the order of their creation. `later` has the keys that were deleted after `until`, by default the present.
+ * `existing` has those that were deleted and created again.
  */
 export async function planUndo(prefix, revision, wantedUntil, signal, onProgress) {
   const now = (await range(keysBelow(prefix), {count_only: true})).revision;
   const until = wantedUntil || now;
   if (Math.max(revision, until) > now) throw new Failure(`The store is only at revision ${count(now)}`, 11);
   if (revision >= until) throw new Failure(`The earlier revision must be below ${count(until)}`, 3);
-  const present = new Set(await keysAt(prefix, now, signal));
-  const missing = (await keysAt(prefix, revision, signal)).filter(key => !present.has(key));
+  const created = new Map((await keysAt(prefix, now, signal)).map(record => [record.key, record.created]));
+  const former = (await keysAt(prefix, revision, signal)).map(record => record.key);
+  const missing = former.filter(key => !created.has(key));
   const after = until < now ? await deletions(keysBelow(prefix), until + 1, signal) : {records: []};
   if (after.isCut) throw tooLarge(`At least ${count(after.records.length)} keys were deleted later`);
   if (after.from > until + 1) throw new Failure('required revision has been compacted', 11);
@@ -67,7 +59,8 @@ export async function planUndo(prefix, revision, wantedUntil, signal, onProgress
   const records = await recordsAt(missing.filter(key => !deletedLater.has(key)), revision, signal, onProgress);
   records.sort((a, b) => a.created - b.created);
   return {writes: records.filter(record => !record.lease), leased: records.filter(record => record.lease),
-    later: missing.filter(key => deletedLater.has(key)), until};
+    later: missing.filter(key => deletedLater.has(key)), existing: former.filter(key => created.get(key) > revision),
+    until};
 }
 
 /** Creates the key, unless it exists. Returns why it was refused, or nothing. */

@@ -1,10 +1,11 @@
 // The undo of deletions below a prefix: the two revisions, a preview, and the button that writes.
 
-import {deletions, keysBelow} from './client.js';
-import {address, button, crumbs, h, keyLink, note, panel, table, update} from './dom.js';
+import {crumbs, h, keyLink, note, panel, table, update, writeButton} from './dom.js';
 import {count, plural, size} from './format.js';
-import {explain, problem} from './refresh.js';
-import {firstWithoutLease, planUndo, writeUndo} from './undo.js';
+import {address, go, redirect} from './place.js';
+import {explain, load, problem} from './refresh.js';
+import {lastDeletion, otherPoints} from './restore_points.js';
+import {planUndo, writeUndo} from './undo.js';
 
 const rowsMax = 200;
 const keyColumn = ['Key', record => keyLink(record.key), 'wide'];
@@ -24,54 +25,61 @@ function revisionsForm({prefix, revision, until}) {
     field('Last revision', until, {placeholder: 'now'})];
   const onsubmit = event => {
     event.preventDefault();
-    const hash = address('undo', {prefix, revision: fields[0].value, until: fields[1].value});
-    if (location.hash === hash) dispatchEvent(new Event('hashchange'));
-    else location.hash = hash;
+    go(address('undo', {prefix, revision: fields[0].value, until: fields[1].value}));
   };
   return h('form.revisions', {onsubmit}, 'Keys of revision', fields[0], 'that were deleted up to', fields[1],
     h('button', 'Preview'));
 }
 
+const unknownBefore = from => `Deletions before revision ${count(from)} are compacted, or too many to search. `;
+const useCommand = 'The command metastore undo can take the keys from a snapshot or the archive.';
+
+/** Links to other previews. None is chosen for the user, because a series may include deletions that were meant. */
+function offersPanel(prefix, {offers, from}) {
+  const what = ({isSeries, revision, until}) => isSeries
+    ? `A series of deletions, in the revisions ${count(revision + 1)} to ${count(until)}`
+    : `An earlier deletion, in revision ${count(until)}`;
+  const link = offer =>
+    h('a', {href: address('undo', {prefix, revision: offer.revision, until: offer.until})}, what(offer));
+  return (offers.length > 0 || from > 1) && panel('Other deletions', 'Choose the one whose keys match your loss',
+    h('div', offers.length > 0 &&
+      table([['Preview', link, 'wide'], ['Keys', offer => count(offer.keys), 'number']], offers)),
+    from > 1 && note(unknownBefore(from), useCommand));
+}
+
 class UndoView {
   message = h('div', {role: 'status'});
+  offers = h('div');
   lists = h('div.stack');
 
-  constructor(parameters, signal) { Object.assign(this, {parameters, prefix: parameters.prefix ?? '', signal}); }
+  constructor(place) { Object.assign(this, {place, prefix: place.parameters.prefix ?? '', signal: place.signal}); }
 
   say(tone, ...text) { update(this.message, h(`p.banner.${tone}`, text)); }
   progress(work) { return (done, all) => this.say('plain', `${work} ${count(done)} of ${plural(all, 'key')}…`); }
 
   async findLastDeletion() {
     this.say('plain', 'Searching the history for the last deletion…');
-    for (let from = 1, useful; ;) {
-      const {records, isCut, from: first} = await deletions(keysBelow(this.prefix), from, this.signal);
-      // Leases end all the time, and an undo skips their keys. The state before a compaction cannot be read.
-      const readable = records.filter(record => first === from || record.revision > first);
-      useful = await firstWithoutLease(readable, this.signal) ?? useful;
-      if (this.signal.aborted) return;
-      const last = records[0]?.revision ?? (from > 1 && from - 1);
-      if (!last) return this.say('plain', 'The history has no deletion of a key with this prefix.');
-      if (!isCut) return location.replace(undoAddress(this.prefix, useful ?? last));
-      from = last + 1;
-    }
+    const {revision, from} = await lastDeletion(this.prefix, this.signal);
+    if (this.signal.aborted) return;
+    if (revision) return redirect(undoAddress(this.prefix, revision));
+    if (from === 1) return this.say('plain', 'The history has no deletion of a key with this prefix.');
+    this.say('warn', 'The history has no deletion that can be undone here. ', unknownBefore(from), useCommand);
   }
 
   async preview() {
-    const [revision, until] = [this.parameters.revision, this.parameters.until].map(text => Number(text ?? 0));
-    if (![revision, until].every(number => Number.isSafeInteger(number) && number >= 0)) {
-      return this.say('bad', 'A revision is a whole number.');
-    }
+    const [revision, until] = ['revision', 'until'].map(name => this.place.number(name));
+    if (Number.isNaN(revision + until)) return this.say('bad', 'A revision is a whole number.');
     if (!revision) return this.findLastDeletion();
     this.say('plain', 'Comparing the keys…');
     const plan = await planUndo(this.prefix, revision, until, this.signal, this.progress('Read'));
     if (this.signal.aborted) return;
     // A reload or a second run must take the same revisions.
-    if (!until) history.replaceState(null, '', address('undo', {...this.parameters, until: plan.until}));
+    this.place.remember({until: plan.until});
     document.querySelector('[aria-label="Last revision"]').value = plan.until;
     const action = `Bring back ${plural(plan.writes.length, 'key')}`;
     update(this.message, !plan.writes.length ? note('There is nothing to bring back.') : h('div.panel.question',
       h('span', `These keys get their values of revision ${count(revision)}. No existing key is changed.`),
-      button(action, () => this.write(plan.writes), {class: 'primary'})));
+      writeButton(action, () => this.write(plan.writes))));
     if (plan.writes.some(record => record.key.startsWith('/registry/'))) {
       this.message.append(h('p.banner.warn', 'Kubernetes may delete these objects again. Stop its controller managers ',
         'first. For a namespace, use the command metastore undo --namespace.'));
@@ -81,12 +89,18 @@ class UndoView {
         ['Created', record => count(record.created), 'number']),
       list('Skipped because of a lease', 'a revived lock would block its waiters', plan.leased),
       list('Skipped because of a later deletion', `after revision ${count(plan.until)}`,
-        plan.later.map(key => ({key}))));
+        plan.later.map(key => ({key}))),
+      list('Skipped because they exist again', 'their new values stay', plan.existing.map(key => ({key}))));
+    const keys = [plan.writes, plan.leased, plan.later, plan.existing].reduce((sum, {length}) => sum + length, 0);
+    update(this.offers, note('Searching for other deletions…'));
+    load(this.offers, async () =>
+      offersPanel(this.prefix, await otherPoints(this.prefix, revision, plan.until, keys, this.signal)));
   }
 
   async write(records) {
     const outcome = {written: 0, refused: []};
     const result = () => `Brought back ${count(outcome.written)} of ${plural(records.length, 'key')}. `;
+    this.place.question = () => `The undo is not finished. ${result()}Leave, and stop it there?`;
     try {
       await writeUndo(records, outcome, this.signal, this.progress('Wrote'));
       this.say(outcome.refused.length ? 'warn' : 'good', result());
@@ -94,17 +108,18 @@ class UndoView {
       this.say('bad', result(), explain(failure, 'Your user may not write these keys.'),
         ' Preview shows what is left.');
     }
+    this.place.question = () => '';
     const skipped = [...this.lists.children].slice(1);
     this.lists.replaceChildren(...[list('Not written', '', outcome.refused, ['Reason', row => row.reason]), ...skipped]
       .filter(Boolean));
   }
 }
 
-export function undoView(parameters, signal) {
-  const view = new UndoView(parameters, signal);
+export function undoView(place) {
+  const view = new UndoView(place);
   view.preview().catch(failure => update(view.message, failure.isCompacted
-    ? note('That revision is compacted. The command metastore undo can take the keys from a snapshot.')
+    ? note('That revision is compacted. ', useCommand)
     : problem(failure, 'Your user may not read all keys with this prefix.')));
-  return [h('div.title', crumbs(view.prefix), revisionsForm({...parameters, prefix: view.prefix})), view.message,
-    view.lists];
+  return [h('div.title', crumbs(view.prefix), revisionsForm({...place.parameters, prefix: view.prefix})),
+    view.message, view.offers, view.lists];
 }

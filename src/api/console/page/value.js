@@ -1,6 +1,6 @@
 // Shows a value, or the difference of two, in one of several formats. Each format turns bytes into lines of bytes.
 
-import {boundary, hexOf, isText, toText} from './bytes.js';
+import {boundary, hexOf, isBinary, toText} from './bytes.js';
 import {difference} from './difference.js';
 import {h, marked, note} from './dom.js';
 import {plural} from './format.js';
@@ -51,8 +51,8 @@ const labels = {Kubernetes: /^ *\w+(?=:| \{)/, JSON: /^ *"[^"]*"(?=:)/, Hex: /^\
 export function formatsOf(values) {
   const fits = format => values.every(value => !value || formats[format](value)) && values.some(Boolean);
   const special = ['Kubernetes', 'JSON'].filter(fits);
-  const isBinary = values.some(value => !isText(value.slice(0, boundary(value, 4096)).replaceAll('\r', '')));
-  return {names: [...special, 'Text', 'Hex'], best: special[0] ?? (isBinary ? 'Hex' : 'Text')};
+  const hasBinary = values.some(value => isBinary(value.slice(0, boundary(value, 4096))));
+  return {names: [...special, 'Text', 'Hex'], best: special[0] ?? (hasBinary ? 'Hex' : 'Text')};
 }
 
 const linesOf = (value, format) => value ? formats[format](value) : [];
