@@ -1,6 +1,8 @@
 """The base of the console's tests: one browser for a class, and members for each test."""
 
 import base64
+import shutil
+import subprocess
 import unittest
 
 from tests.console.page import Page
@@ -54,3 +56,20 @@ class Case(unittest.TestCase):
 
     def delete(self, key):
         return int(self.http.call("kv/deleterange", key=b64(key))["header"]["revision"])
+
+    def snapshot(self, action, *flags):
+        subprocess.run([METASTORE, "snapshot", action, f"{self.server.directory}/backup.db", *flags], check=True,
+                       capture_output=True)
+
+    def back_up(self):
+        self.snapshot("save", f"--endpoints={self.server.endpoint}")
+
+    def restore(self):
+        """The member returns with the same ids, at the backup's revision."""
+        server = self.server
+        server.kill()
+        shutil.rmtree(server.data_directory)
+        self.snapshot("restore", f"--data-dir={server.data_directory}", "--name=m1", "--bump-revision=0",
+                      f"--initial-cluster={server.initial_cluster}", "--initial-cluster-token=test",
+                      f"--initial-advertise-peer-urls={server.peer_url}")
+        server.start()

@@ -1,13 +1,10 @@
 """What the console calls live or current is so."""
 
 import json
-import shutil
-import subprocess
 
 from tests.console.case import LINES, PASSWORD, Case
 from tests.console.page import panel
 from tests.integration.http_client import HttpClient, b64
-from tests.options import METASTORE
 from tests.waiting import wait_until
 
 # isort: split
@@ -45,9 +42,11 @@ class Watch(Case):
         page.sees("live", CHANGES)
         self.server.kill()
         self.server.start()
-        ann = HttpClient(self, self.server.endpoint, self.login("ann"))
+        root = HttpClient(self, self.server.endpoint, self.login("root"))
+        # A token survives the restart if its login is replayed from the log.
+        root.call("auth/user/changepw", name="ann", password=PASSWORD)
         for key in "abc":
-            ann.put_all([f"app/{key}"])
+            root.put_all([f"app/{key}"])
         page.sign_in("ann", PASSWORD)
         page.column("Changes", 4, ["app/c", "app/b", "app/a"])
         page.sees("live", CHANGES)
@@ -77,25 +76,31 @@ class Watch(Case):
 
     def test_it_says_when_the_store_has_gone_back(self):
         self.start()
-        page, server = self.page, self.server
-        backup = f"{server.directory}/backup.db"
-        subprocess.run([METASTORE, "snapshot", "save", backup, f"--endpoints={server.endpoint}"], check=True,
-                       capture_output=True)
+        page = self.page
+        self.back_up()
         self.watch(prefix="w/")
         for _ in range(5):
             self.put("w/lost")
         page.column("Changes", 4, ["w/lost"] * 5)
-        server.kill()
-        shutil.rmtree(server.data_directory)
-        subprocess.run([METASTORE, "snapshot", "restore", backup, f"--data-dir={server.data_directory}", "--name=m1",
-                        "--bump-revision=0", f"--initial-cluster={server.initial_cluster}",
-                        "--initial-cluster-token=test", f"--initial-advertise-peer-urls={server.peer_url}"],
-                       check=True, capture_output=True)
-        server.start()
+        self.restore()
         page.sees("The store has gone back", CHANGES)
         page.sees("live", CHANGES)
         self.put("w/new")
         page.lists(f"{CHANGES} tr:first-child td:nth-child(4)", ["w/new"])
+
+    def test_it_says_so_also_if_the_store_has_gone_back_while_another_view_was_open(self):
+        self.start()
+        page = self.page
+        self.back_up()
+        self.watch(prefix="w/")
+        self.put("w/lost")
+        page.column("Changes", 4, ["w/lost"])
+        page.go("leases")
+        self.restore()
+        for _ in range(3):
+            self.put("w/new")
+        page.back()
+        page.sees("The store has gone back", CHANGES)
 
     def test_a_user_who_may_read_one_key_can_watch_it(self):
         self.start()
@@ -127,6 +132,18 @@ class Outdated(Case):
         page.click("Show it")
         page.lists(LINES, ["second"])
         page.lists("dl .tag", ["current"])
+
+    def test_a_key_that_is_not_checked_does_not_look_current(self):
+        self.start()
+        self.put("k", "first")
+        page = self.page
+        self.visit("key", key="k")
+        for is_shown in False, True:
+            page.lists("dl .tag", ["current"])
+            page.click("Pause", "header")
+            self.assertEqual("current" in page.evaluate("document.querySelector('dl').innerText"), is_shown)
+        self.server.kill()
+        page.lists("dl .tag", ["cannot be checked"])
 
     def test_an_ended_lease_lists_no_keys(self):
         self.start()

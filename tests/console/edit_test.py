@@ -1,6 +1,6 @@
 """The console writes only after a deliberate act, and drops no edit without asking."""
 
-from tests.console.case import LINES, Case
+from tests.console.case import LINES, PASSWORD, Case
 from tests.console.page import panel
 from tests.integration.http_client import b64
 from tests.waiting import wait_until
@@ -46,6 +46,33 @@ class Edit(Case):
         page.sees("Saved.")
         self.assertEqual((self.value("k").decode(), self.record("k")["lease"]), ("mine \\x41 é", "7"))
 
+    def test_another_value_with_the_same_revision_after_a_restore_is_not_overwritten(self):
+        self.start()
+        self.back_up()
+        revision = self.put("k", "lost")
+        self.edit("k", "mine")
+        self.restore()
+        self.assertEqual(self.put("k", "theirs"), revision)
+        self.page.click("Save")
+        self.page.sees(CONFLICT)
+        self.assertEqual(self.value("k"), b"theirs")
+
+    def test_a_user_who_stays_for_an_edit_stays_signed_in(self):
+        self.start()
+        self.put("app/k", "first")
+        self.http.enable_auth("app/")
+        page = self.page
+        self.visit()
+        page.sign_in("ann", PASSWORD)
+        page.go("key", key="app/k")
+        page.click("Edit")
+        page.fill("textarea", "typed")
+        page.agrees = False
+        page.click("Sign out", "header")
+        self.assertEqual(page.questions(), ["Discard your edit?"])
+        page.click("Save")
+        page.sees("Saved.")
+
     def test_a_double_click_does_not_confirm_a_restore(self):
         self.start()
         for value in "old", "new":
@@ -70,7 +97,8 @@ class Edit(Case):
         ways = [page.back, lambda: page.click("Load", "nav"), lambda: page.evaluate("location.reload()")]
         for count, leave in enumerate(ways, 1):
             leave()
-            page.until("location.hash", lambda seen, count=count: (seen, len(page.questions())) == ("#key?key=k", count))
+            page.until("location.hash",
+                       lambda seen, count=count: (seen, len(page.questions())) == ("#key?key=k", count))
             self.assertEqual(page.evaluate("document.querySelector('textarea').value"), "typed!")
         self.assertEqual(page.questions(), ["Discard your edit?"] * 2 + [""])
         page.agrees = True

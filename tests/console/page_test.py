@@ -251,7 +251,8 @@ class Console(Case):
         self.start()
         page = self.page
         self.visit()
-        for number, text in enumerate(["山田\u3000太郎", "می\u200cخواهم", "Prix\u00a0: 10\u202f€", "❤\ufe0f 👩\u200d💻"]):
+        for number, text in enumerate(["山田\u3000太郎", "می\u200cخواهم", "Prix\u00a0: 10\u202f€",
+                                       "❤\ufe0f 👩\u200d💻", "สวัสดี\u200bครับ"]):
             for key, value in (f"text{number}", text), (f"json{number}", f'{{"a":"{text}\\n"}}'):
                 self.put(key, value)
                 page.go("key", key=key)
@@ -409,9 +410,9 @@ class Console(Case):
                 ("locks", {"name": long}, "Holder and waiters"), ("undo", {"prefix": long}, "To bring back")]:
             page.go(view, **parameters)
             page.until(f"document.querySelector('{panel(title)} :is(td, .listing)') !== null")
-            self.assertEqual(page.evaluate("document.documentElement.scrollWidth <= innerWidth && "
-                                           f"{page.all('nav a')}.every(tab => tab.getBoundingClientRect().right <= 375)"),
-                             True, (view, parameters))
+            width = page.evaluate("Math.max(document.documentElement.scrollWidth, "
+                                  f"...{page.all('nav a')}.map(tab => tab.getBoundingClientRect().right))")
+            self.assertLessEqual(width, 375, (view, parameters))
 
     def test_no_view_reads_all_keys(self):
         self.start("--max-txn-ops=30000", "--max-request-bytes=9000000")

@@ -27,6 +27,26 @@ class Place(Case):
         self.put("/svc/db/b")
         page.column("Changes", 4, ["/svc/db/b"])
 
+    def test_an_action_takes_the_prefix_that_is_typed_beside_it(self):
+        self.start()
+        page = self.page
+        self.visit()
+        for action, address in [("Undo…", "#undo?prefix=/a/"), ("Watch", "#watch?prefix=/a/&"),
+                                ("Deleted keys", "#keys?prefix=/a/&deleted=")]:
+            page.go("keys", prefix="/b/")
+            page.fill(".search input", "/a/")
+            page.click(action)
+            page.until("location.hash", lambda seen, address=address: seen.startswith(address))
+
+    def test_a_mistake_in_the_address_is_named(self):
+        self.start()
+        self.visit()
+        for view, parameters, message in [("nope", {}, "names no view"), ("undo", {"prefx": "/t/"}, '"prefx"'),
+                                          ("key", {"key": "k", "revision": "abc"}, "revision must be a whole number"),
+                                          ("key", {"key": "k", "revision": "2,000"}, "at revision 2,000")]:
+            self.page.go(view, **parameters)
+            self.page.sees(message, "main")
+
     def test_a_reload_keeps_the_revision_the_comparison_and_the_format(self):
         self.start()
         for value in "one", "two", "three":

@@ -92,6 +92,18 @@ class Undo(Case):
         page.go("undo", prefix="app/")
         page.sees("Deletions before revision 5 are compacted")
 
+    def test_a_key_that_is_deleted_again_after_the_preview_stays_deleted(self):
+        self.start()
+        self.put_and_delete(["app/a", "app/b"])
+        page = self.page
+        self.visit("undo", prefix="app/")
+        page.column("To bring back", 1, ["app/a", "app/b"])
+        self.put("app/a", "newer")
+        self.delete("app/a")
+        page.click("Bring back 2 keys")
+        page.lists(f"{panel('Not written')} td", ["app/a", "it has changed since the preview"])
+        self.assertEqual(self.http.keys("app/"), ["app/b"])
+
     def test_an_unfinished_undo_is_left_only_after_a_question(self):
         self.start("--unsafe-no-fsync")
         keys = [f"app/{number:03}" for number in range(300)]

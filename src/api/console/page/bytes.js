@@ -7,7 +7,8 @@ const utf8Run = new RegExp('((?:[^\\x80-\\xff]|[\\xc2-\\xdf][\\x80-\\xbf]|' +
 // Controls, marks of direction, and what else takes no room or looks like a space.
 const hidden = /((?:(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}])+)/u;
 // Prose has other spaces, joiners, selectors, soft hyphens and the marks for one letter's direction. Flags have tags.
-const inProse = /[\n\t\p{Zs}\p{Variation_Selector}\p{Join_Control}\u00ad\u0600-\u0605\u061c\u06dd\u180e\u200e\u200f]/u;
+const inProse =
+  /[\n\t\p{Zs}\p{Variation_Selector}\p{Join_Control}\u00ad\u0600-\u0605\u061c\u06dd\u180e\u200b\u200e\u200f]/u;
 const inFlag = /(?<=\u{1f3f4}[\u{e0020}-\u{e007e}]{0,6})[\u{e0020}-\u{e007f}]/u;
 const hiddenInLines = new RegExp(
   `((?:(?!${inProse.source}|${inFlag.source})[\\p{C}\\p{Z}\\p{Default_Ignorable_Code_Point}])+)`, 'u');

@@ -105,6 +105,8 @@ export async function range(keys, options = {}) {
 
 /** Writes the value unless the key has changed since `seen`, its record or null. Returns whether it was written. */
 export async function putUnlessChanged(key, value, seen) {
+  // After a restore, the same revision may have another value. A comparison of it could make the request too large.
+  if (seen && (await range(oneKey(key))).records[0]?.value !== seen.value) return false;
   const answer = await callLeader('kv/txn', {
     compare: [{...oneKey(key), target: 'MOD', result: 'EQUAL', mod_revision: seen?.revision ?? 0}],
     success: [{request_put: {...oneKey(key), value: btoa(value), ignore_lease: Boolean(seen)}}]});

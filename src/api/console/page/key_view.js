@@ -96,7 +96,8 @@ class KeyView {
     const history = new History(this.key, this.signal);
     await history.begin();
     const [shown, base] = [await this.recordAt('revision'), await this.recordAt('base')];
-    Object.assign(this, {history, shown, base, isRestoring: false, isOutdated: false, bytesMax: shownBytes});
+    Object.assign(this, {history, shown, base, isRestoring: false, isOutdated: false, isUnchecked: false,
+      bytesMax: shownBytes});
     this.loadHistory();
   }
 
@@ -116,10 +117,10 @@ class KeyView {
     if (!history || this.isOutdated || this.isWriting) return;
     // The header reports a member that fails.
     const [{value: now}] = await Promise.allSettled([range(oneKey(this.key), {keys_only: true})]);
-    if (now && history === this.history && now.records[0]?.revision !== history.current?.revision) {
-      this.isOutdated = true;
-      this.show();
-    }
+    const isOutdated = Boolean(now) && now.records[0]?.revision !== history.current?.revision;
+    if (history !== this.history || (!isOutdated && this.isUnchecked === !now)) return;
+    Object.assign(this, {isOutdated, isUnchecked: !now});
+    this.show();
   }
 
   /** The search for a deletion may read the store's whole history, so only the first step may start one. */
@@ -200,7 +201,8 @@ class KeyView {
       this.show();
     };
     const state = !isCurrent ? current ? tag('older') : tag('deleted since', 'bad')
-      : this.isOutdated ? tag('changed since', 'warn') : tag('current', 'good');
+      : this.isOutdated ? tag('changed since', 'warn')
+        : this.isUnchecked ? tag('cannot be checked', 'warn') : tag('current', 'good.now');
     const actions = [
       h('span.choice', names.map(name => button(name, () => choose(name), {'aria-pressed': String(name === format)}))),
       compare,
@@ -257,6 +259,7 @@ class KeyView {
 
   edit() {
     if (this.editor.firstChild) return this.editor.querySelector('textarea').focus();
+    update(this.message);
     // What the user edits is fixed here: a reload of the history must not hide a change from the transaction.
     const seen = this.history.current;
     const value = seen?.value ?? '';

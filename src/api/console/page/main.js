@@ -10,7 +10,7 @@ import {keyView} from './key_view.js';
 import {leasesView, locksView} from './lease_views.js';
 import {loadView} from './load_view.js';
 import {askForLogin} from './login.js';
-import {address, begin, go, show} from './place.js';
+import {address, begin, go, mayLeave, show} from './place.js';
 import {explain, refreshing, repeat} from './refresh.js';
 import {treeView} from './tree_view.js';
 import {undoView} from './undo_view.js';
@@ -29,12 +29,13 @@ const titleOf = tab => tab[0].toUpperCase() + tab.slice(1);
 let answeredAt = null;
 
 function showView(place) {
-  const view = views.has(place.view) ? place.view : tabs[0];
+  const view = place.view || tabs[0];
   const current = view === 'undo' ? 'keys' : view;
   update(element('views'), tabs.map(tab =>
     h('a', {href: address(tab), 'aria-current': tab.startsWith(current) && 'page'}, titleOf(tab))));
   if (!cluster.facts) return;
-  element('view').replaceChildren(h(`div.stack.${view}`, views.get(view)(place)));
+  const mistake = views.has(view) ? place.mistake() : 'The address names no view of the console.';
+  element('view').replaceChildren(mistake ? h('p.note.bad', mistake) : h(`div.stack.${view}`, views.get(view)(place)));
   element('view').focus({preventScroll: true});
 }
 
@@ -62,11 +63,12 @@ function showState() {
 }
 
 function togglePause() {
-  refreshing.isPaused = !refreshing.isPaused;
+  refreshing.isPaused = document.body.classList.toggle('paused');
   showState();
 }
 
 function signOut() {
+  if (!mayLeave()) return;
   setSession();
   location.reload();
 }

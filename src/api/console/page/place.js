@@ -1,7 +1,7 @@
 // The state of a view. It lives in the address, so that a reload, Back and a shared link show the same. This is also
 // the only way out of a view, so a view can ask before it is left.
 
-import {fromNotation, toNotation} from './bytes.js';
+import {fromNotation, fromText, toNotation} from './bytes.js';
 
 /** The address of a view. The values of `parameters` are bytes, numbers, or lists of them. */
 export function address(view, parameters = {}) {
@@ -10,6 +10,9 @@ export function address(view, parameters = {}) {
   const query = new URLSearchParams(given.map(([key, value]) => [key, toNotation(String(value))]));
   return `#${view}${given.length ? '?' : ''}${String(query).replaceAll('%2F', '/')}`;
 }
+
+const numberNames = ['base', 'records', 'revision', 'seconds', 'since', 'until'];
+const otherNames = ['deleted', 'format', 'from', 'id', 'key', 'name', 'open', 'order', 'prefix', 'run'];
 
 /** One visit of a view. */
 class Place {
@@ -24,20 +27,31 @@ class Place {
     const pairs = [...new URLSearchParams(query)].map(([key, value]) => [key, fromNotation(value)]);
     const open = pairs.filter(([key]) => key === 'open').map(([, value]) => value);
     Object.assign(this, {view, entry, parameters: {...Object.fromEntries(pairs), open}});
+    /** What the view has remembered beside the address. It survives a reload and Back. */
+    this.kept = history.state.kept;
+  }
+
+  /** What is wrong with the parameters, if anything. */
+  mistake() {
+    const isKnown = name => numberNames.includes(name) || otherNames.includes(name);
+    const unknown = Object.keys(this.parameters).find(name => !isKnown(name));
+    if (unknown !== undefined) return `The address has the unknown parameter "${toNotation(fromText(unknown))}".`;
+    const wrong = numberNames.find(name => Number.isNaN(this.number(name)));
+    return wrong && `In the address, ${wrong} must be a whole number.`;
   }
 
   /** A parameter that is a whole number. It is 0 if it is missing, and NaN if it is anything else. */
   number(name) {
-    const text = String(this.parameters[name] ?? '');
+    const text = String(this.parameters[name] || '').replaceAll(',', '');
     return /^\d{0,15}$/.test(text) ? Number(text) : NaN;
   }
 
   /** Changes the address, without a new entry in the browser's history. */
-  remember(changes) {
+  remember(changes, kept = this.kept) {
     Object.assign(this.parameters, changes);
-    const hash = address(this.view, this.parameters);
-    const isShown = !this.signal.aborted && history.state?.entry === this.entry;
-    if (isShown && hash !== location.hash) history.replaceState(history.state, '', hash);
+    this.kept = kept;
+    if (this.signal.aborted || history.state?.entry !== this.entry) return;
+    history.replaceState({...history.state, kept}, '', address(this.view, this.parameters));
   }
 }
 
@@ -58,6 +72,14 @@ function scrollWhenLoaded(top, signal) {
   for (const type of ['wheel', 'pointerdown', 'keydown']) addEventListener(type, () => observer.disconnect(), {signal});
 }
 
+/** Asks the view's question. After a yes, it is not asked again. */
+export function mayLeave() {
+  if (!place?.question()) return true;
+  if (!confirm(place.question())) return false;
+  place.question = () => '';
+  return true;
+}
+
 /** Shows the view of the address anew, unless the user wants to stay. */
 export function show() {
   const entry = history.state?.entry ?? (place?.entry ?? 0) + 1;
@@ -66,7 +88,7 @@ export function show() {
     scrolls.delete(entry);
   }
   if (isReturning) return void (isReturning = false);
-  if (place?.question() && !confirm(place.question())) {
+  if (!mayLeave()) {
     // The browser has moved already.
     isReturning = entry !== place.entry;
     if (isReturning) history.go(place.entry - entry);

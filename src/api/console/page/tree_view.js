@@ -1,6 +1,6 @@
 // What fills the store: the tree of prefixes with counts and sizes, and a treemap of the same.
 
-import {prefixEnd, toNotation} from './bytes.js';
+import {fromNotation, prefixEnd, toNotation} from './bytes.js';
 import {deletions, keysBelow} from './client.js';
 import {cluster} from './cluster.js';
 import {bar, button, crumbs, h, keyLink, name, note, panel, prefixLink, searchForm, table} from './dom.js';
@@ -189,13 +189,14 @@ export function treeView(place) {
   });
   const form = searchForm('Prefix or key', prefix,
     {List: bytes => address('keys', {prefix: bytes}), Open: key => address(key ? 'key' : 'keys', {key})});
-  const open = (target, more) => () => go(address(target, {prefix, ...more}));
+  const typed = () => fromNotation(form.querySelector('input').value);
+  const open = (target, more) => go(address(target, {prefix: typed(), ...more}));
   const legend = [h('span.legend.plain', 'live'), h('span.legend.plain.hatched', 'history')];
   return [
     h('div.title', crumbs(prefix), form,
-      button('Deleted keys', open('keys', {deleted: !parameters.deleted && 'yes'}),
+      button('Deleted keys', () => open('keys', {deleted: (!parameters.deleted || typed() !== prefix) && 'yes'}),
         {'aria-pressed': String(Boolean(parameters.deleted))}),
-      button('Undo…', open('undo')), button('Watch', open('watch', {run: 'yes'})),
+      button('Undo…', () => open('undo')), button('Watch', () => open('watch', {run: 'yes'})),
       button('Reload', show)),
     parameters.deleted && deleted(prefix, place),
     cluster.isRoot ? h('div.columns', view.tree, panel('Bytes', legend, view.map)) : view.tree];

@@ -68,7 +68,6 @@ class UndoView {
 
   async preview() {
     const [revision, until] = ['revision', 'until'].map(name => this.place.number(name));
-    if (Number.isNaN(revision + until)) return this.say('bad', 'A revision is a whole number.');
     if (!revision) return this.findLastDeletion();
     this.say('plain', 'Comparing the keys…');
     const plan = await planUndo(this.prefix, revision, until, this.signal, this.progress('Read'));
@@ -79,7 +78,7 @@ class UndoView {
     const action = `Bring back ${plural(plan.writes.length, 'key')}`;
     update(this.message, !plan.writes.length ? note('There is nothing to bring back.') : h('div.panel.question',
       h('span', `These keys get their values of revision ${count(revision)}. No existing key is changed.`),
-      writeButton(action, () => this.write(plan.writes))));
+      writeButton(action, () => this.write(plan.writes, revision, plan.until))));
     if (plan.writes.some(record => record.key.startsWith('/registry/'))) {
       this.message.append(h('p.banner.warn', 'Kubernetes may delete these objects again. Stop its controller managers ',
         'first. For a namespace, use the command metastore undo --namespace.'));
@@ -97,12 +96,19 @@ class UndoView {
       offersPanel(this.prefix, await otherPoints(this.prefix, revision, plan.until, keys, this.signal)));
   }
 
-  async write(records) {
+  async write(records, revision, until) {
     const outcome = {written: 0, refused: []};
     const result = () => `Brought back ${count(outcome.written)} of ${plural(records.length, 'key')}. `;
     this.place.question = () => `The undo is not finished. ${result()}Leave, and stop it there?`;
+    this.say('plain', 'Comparing the keys again…');
     try {
-      await writeUndo(records, outcome, this.signal, this.progress('Wrote'));
+      // The preview may be old.
+      const {writes} = await planUndo(this.prefix, revision, until, this.signal, this.progress('Checked'));
+      const values = new Map(writes.map(({key, value}) => [key, value]));
+      const isDue = ({key, value}) => values.get(key) === value;
+      outcome.refused = records.filter(record => !isDue(record))
+        .map(({key}) => ({key, reason: 'it has changed since the preview'}));
+      await writeUndo(records.filter(isDue), outcome, this.signal, this.progress('Wrote'));
       this.say(outcome.refused.length ? 'warn' : 'good', result());
     } catch (failure) {
       this.say('bad', result(), explain(failure, 'Your user may not write these keys.'),

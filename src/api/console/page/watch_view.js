@@ -28,7 +28,8 @@ const columns = [
 async function isLost(event) {
   try {
     const [record] = (await range(oneKey(event.key), {revision: event.revision})).records;
-    return event.version ? record?.revision !== event.revision || record.value !== event.value : Boolean(record);
+    return event.version ? record?.revision !== event.revision || !record.value.startsWith(event.value)
+      : Boolean(record);
   } catch (failure) {
     if (!failure.isCompacted && !failure.isFuture) throw failure;
     return failure.isFuture;
@@ -45,7 +46,7 @@ class WatchView {
 
   constructor(place, keys) {
     // `next` is the first revision that was not seen, or 0 for the present.
-    Object.assign(this, {place, keys, next: place.number('since') || 0, clusterId: null});
+    Object.assign(this, {place, keys, next: place.number('since'), clusterId: null});
   }
 
   show() {
@@ -56,7 +57,10 @@ class WatchView {
       stopper ? button('Stop', () => stopper.abort()) : button('Start again', () => this.follow())];
     update(this.content, panel('Changes', actions.map(part => h('span', part)),
       table(columns, rows.toReversed(), stopper ? 'Waiting for a change…' : 'No change was seen.')));
-    this.place.remember({since: rows[rows.findLastIndex(row => row.gap) + 1]?.revision ?? (!rows.length && this.next)});
+    const since = rows[rows.findLastIndex(row => row.gap) + 1]?.revision ?? (!rows.length && this.next);
+    const last = rows.at(-1);
+    // By the last event, a later visit notices that the store has gone back.
+    this.place.remember({since}, last && (last.gap ? null : {...last, value: last.value.slice(0, 1000)}));
   }
 
   async showSoon() {
@@ -88,7 +92,7 @@ class WatchView {
 
   /** Follows one connection. Returns 'gap' or 'flood', or nothing if it was stopped. */
   async connect(ending) {
-    const last = this.rows.at(-1);
+    const last = this.rows.at(-1) ?? this.place.kept;
     if (last && !last.gap && await isLost(last)) return this.markReturn();
     const nothing = {count: 0, last: []};
     let partial = nothing, createdAt = 0, second = 0, bytes = 0, silence;
@@ -109,7 +113,7 @@ class WatchView {
       }
       if (response.watch_id === '-1') {
         this.next = revision + 1;
-        this.setState(...cluster.facts?.leader_id ? ['live', 'good'] : ['no quorum', 'bad']);
+        this.setState(...cluster.facts?.leader_id ? ['live', 'good.now'] : ['no quorum', 'bad']);
         clearTimeout(silence);
         silence = setTimeout(() => this.setState('waiting for the member', 'warn'), silenceMsMax);
       }
