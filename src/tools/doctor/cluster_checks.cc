@@ -151,7 +151,7 @@ class ClusterChecks {
       return;
     }
     const std::string since =
-        has_never ? "it was never compacted" : "nobody has compacted for " + age_text(age.value_or(observed));
+        has_never ? "it was never compacted" : "it was not compacted for " + age_text(age.value_or(observed));
     add(is_large ? Level::problem : Level::advice, "history",
         "the history has " + bytes_text(history) + ", and " + since,
         "It grows until the store is full, and then the cluster refuses writes.",

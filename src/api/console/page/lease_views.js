@@ -90,7 +90,7 @@ async function oneLock(lock) {
     return panel('Holder and waiters', plural(total, 'key'),
       note('This is no lock: the keys below ', prefixLink(lock + '/'), ' are not named after their leases.'));
   }
-  // The recipe waits for every older key, whoever has put it.
+  // Every older key blocks a contender, even a key that is not part of the lock.
   const placeOf = record => !isContender(record) ? tag('other key, blocks later ones', 'warn')
     : record === records[0] ? tag('holder', 'good') : `waiter ${records.indexOf(record)}`;
   return panel('Holder and waiters', plural(total, 'key'), table([

@@ -4,7 +4,7 @@ import {session, signIn} from './client.js';
 import {h, update} from './dom.js';
 import {problem} from './refresh.js';
 
-/** Resolves to 'same' or 'other', by the user who has signed in, or to '' if the dialog was closed. */
+/** Resolves to 'same' if the former user signs in, 'other' for another user, and '' if the dialog is closed. */
 export function askForLogin() {
   return new Promise(resolve => {
     const user = h('input', {name: 'user', autocomplete: 'username', required: true, value: session.user});
