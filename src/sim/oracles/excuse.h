@@ -18,7 +18,7 @@ namespace metastore::sim {
   X(pinned_compaction, "a compaction waits for its records to be freed")                   \
   X(alarmed_keep_alive, "a keep-alive waits during the alarm CORRUPT")                     \
   X(lost_reply, "a write loses its response at a limit")                                   \
-  X(tight_pin, "a full member ends a reader below pinned_bytes_max")                       \
+  X(tight_pin, "lack of memory ends a reader below pinned_bytes_max")                      \
   X(fetched_reply, "a response with fetched values needs no credit")                       \
   X(second_send_away, "clients return between two lost writes")                            \
   X(seeming_stall, "a slow network lets a client seem stalled")                            \

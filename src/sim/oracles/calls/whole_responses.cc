@@ -105,8 +105,9 @@ void WholeResponseOracle::on_end(RequestId id, std::optional<ErrorCode> error) {
         is_backup ? store.freed_bytes() - freed_before : store.unfreed_bytes() + store.freed_bytes() - freed_bytes_;
     ++given_up_;
     if (pinned > subject_.limits.pinned_bytes_max) return;
-    if (pressure_.may_be_full(12) && pinned > subject_.plan.limits.memory_bytes_max / 32 &&
-        subject_.verdict.excuses(Excuse::tight_pin))
+    // A reader may pin the reserve, or a quarter of the free memory. Other uses than the store may take half of that.
+    const std::uint64_t limit = subject_.plan.limits.memory_bytes_max;
+    if (pinned > limit / 32 && pinned > pressure_.free_bytes_min() / 8 && subject_.verdict.excuses(Excuse::tight_pin))
       return;
     return fail(id, "is given up, although it pins " + std::to_string(pinned) + " bytes at most");
   }

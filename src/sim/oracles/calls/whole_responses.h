@@ -1,7 +1,8 @@
 // The oracle calls/whole-responses: a client that keeps reading gets its whole answer. A message that has begun is
 // continued as soon as the client has read what was sent, and the disk has returned its values. It is given up only if
-// its call ends, if a snapshot replaces the store, or if compactions have released more than pinned_bytes_max that is
-// not freed. A keep-alive stream ends with OK only after all its responses, and a backup fails only for a cause.
+// its call ends, if a snapshot replaces the store, or if it keeps more compacted history than pinned_bytes_max or its
+// share of the memory. A keep-alive stream ends with OK only after all its responses, and a backup fails only for a
+// cause.
 #ifndef METASTORE_SIM_ORACLES_CALLS_WHOLE_RESPONSES_H_
 #define METASTORE_SIM_ORACLES_CALLS_WHOLE_RESPONSES_H_
 

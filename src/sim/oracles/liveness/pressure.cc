@@ -112,11 +112,15 @@ Instant Pressure::unread_requests_at() const {
                    subject_.has_small_budget() ? subject_.network->clients_flowing_at(subject_.machine) : Instant()});
 }
 
-std::uint64_t Pressure::room_percent() const {
+std::uint64_t Pressure::room_bytes() const {
   // The store may take five eighths of a small limit, without the room for work or for a delete of all keys.
-  const Replica& replica = subject_.replica();
   const std::uint64_t limit = subject_.plan.limits.memory_bytes_max;
-  const std::uint64_t room = left_of(limit * 5 / 8, std::max(limit * 9 / 32, replica.store().deletion_bytes()));
+  return left_of(limit * 5 / 8, std::max(limit * 9 / 32, subject_.replica().store().deletion_bytes()));
+}
+
+std::uint64_t Pressure::room_percent() const {
+  const Replica& replica = subject_.replica();
+  const std::uint64_t room = room_bytes();
   const std::uint64_t kept = kv::resident_bytes(replica.applier(), replica.config().has_engine) +
                              replica.quota_usage().memory_bytes() + run_.gap_bytes;
   return left_of(room, kept) * 100 / (room + 1);

@@ -30,6 +30,8 @@ class Pressure {
   Instant unread_requests_at() const;
   /// Whether the store can have left less than `percent` of its room, in this turn.
   bool may_be_full(std::uint64_t percent = 0) const { return run_.room_percent <= percent; }
+  /// The least of its room that the store can have left, in this turn. Requires: the plan has a memory limit.
+  std::uint64_t free_bytes_min() const { return room_bytes() * run_.room_percent / 100; }
   /// Whether it has left at most a twentieth, before and after this turn. New records may use the gaps.
   bool is_nearly_full() const { return run_.room_percent_max <= 5 && run_.gap_bytes == 0; }
   /// Whether the member can have freed its store for a snapshot, in this turn.
@@ -61,6 +63,7 @@ class Pressure {
   void produce(RequestId id, std::uint64_t bytes);
   /// The last moment at which the member can have held these responses. It may lie ahead.
   Instant unread_until(const std::string& address, const Unread& unread) const;
+  std::uint64_t room_bytes() const;
   std::uint64_t room_percent() const;
 
   const Subject& subject_;
