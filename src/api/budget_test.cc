@@ -228,6 +228,16 @@ TEST_CASE("a call that ends within a message is reset, and gets no trailers") {
   }
 }
 
+TEST_CASE("a watch stream that loses its pin between two messages ends so that its client resumes") {
+  SmallMember member;
+  TestClient& client = member.client();
+  client.http2.open(watch, std::nullopt);
+  client.exchange();
+  member.gateway.stream({{RequestId(1), 1'000, {filler(1'000)}}}, {{RequestId(1), ErrorCode::compacted}});
+  client.exchange();
+  CHECK(client.results.at(0).code == StatusCode::unavailable);
+}
+
 TEST_CASE("a watch returns its credit once that is worth a turn of the replica") {
   SmallMember member;
   TestClient& client = member.client();

@@ -428,9 +428,12 @@ void CallTable::stream(std::vector<Chunk> chunks, const std::vector<StreamEnd>& 
     const auto found = streams_.find(end.id);
     if (found == streams_.end()) continue;
     const Call stream = std::move(streams_.extract(found).mapped());
-    if (end.error.has_value()) log_refusal(stream, *end.error, end.detail.view());
-    on_end(stream, end.error.has_value() ? status_code(*end.error) : StatusCode::ok);
-    finish(stream, end.error, end.detail.view());
+    // The other watchers of the stream may lack nothing. clientv3 resumes them after Unavailable (its isHaltErr).
+    const bool is_overtaken = stream.method == kv::Method::watch && end.error == ErrorCode::compacted;
+    const std::optional<ErrorCode> error = is_overtaken ? ErrorCode::watch_overtaken : end.error;
+    if (error.has_value()) log_refusal(stream, *error, end.detail.view());
+    on_end(stream, error.has_value() ? status_code(*error) : StatusCode::ok);
+    finish(stream, error, end.detail.view());
   }
 }
 

@@ -128,7 +128,8 @@ enum class Outcome : std::uint8_t {
   X(unreadable_database, data_loss, "metastore: this member cannot read its database", refused)                     \
   X(differs, unavailable, "metastore: this member's data differs from its peers', so it serves no keys", refused)   \
   /* The same for a write. Only after this text does clientv3 send one to its next endpoint (its retry.go). */      \
-  X(not_executed, unavailable, "there is no connection available", refused)
+  X(not_executed, unavailable, "there is no connection available", refused)                                         \
+  X(watch_overtaken, unavailable, "metastore: a compaction has overtaken a response of this stream", unknown)
 
 enum class ErrorCode : std::uint8_t {
 #define METASTORE_ERROR_NAME(name, code, text, outcome) name,
