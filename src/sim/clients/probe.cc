@@ -128,7 +128,10 @@ void Probe::read() {
   if (has_passed_ || !call_->is_over()) return;
   // An automatic compaction may end a backup that pins too much. The oracle calls/whole-responses checks that.
   const bool is_given_up = method_ == kv::Method::snapshot && call_->error() == text(ErrorCode::compacted);
-  has_failed_ = !is_eventual_ && !is_given_up && !answer_.contains("etcdserver: too many requests") &&
+  // A stream that is reset within a message looks like a change of leader.
+  const bool is_evicted = method_ == kv::Method::range && call_->error() == text(ErrorCode::leader_changed) &&
+                          transport_.has_evicted_since(sent_at_);
+  has_failed_ = !is_eventual_ && !is_given_up && !is_evicted && !answer_.contains("etcdserver: too many requests") &&
                 !is_about_load(call_->error().value_or(""));
   if (!has_failed_) timer_ = transport_.world().after(transport_.plan().heartbeat_interval, sending_);
 }

@@ -368,9 +368,12 @@ void Machine::log(const std::vector<LogLine>& lines) {
     const Limit limit = is_down() ? nullptr : limit_of(line);
     const bool lacks_memory = limit == &Limits::memory_bytes_max && subject_.has_small_budget();
     const bool evicts = lacks_memory || limit == &Limits::clients_bytes_max || limit == &Limits::backups_max;
-    if ((evicts && may_seem_stalled && around_.oracles.excuses(Excuse::seeming_stall)) ||
-        (lacks_memory && is_flooded && around_.oracles.excuses(Excuse::flood)))
+    if (evicts && may_seem_stalled && around_.oracles.excuses(Excuse::seeming_stall)) {
+      transport_.on_eviction();
       transport_.expect_breaks();
+    } else if (lacks_memory && is_flooded && around_.oracles.excuses(Excuse::flood)) {
+      transport_.expect_breaks();
+    }
     if (line.message == recorder::base_copied) {
       std::string wrong = trace_.check_base(get_as<std::string>(line.fields[0].value));
       if (!wrong.empty())

@@ -77,6 +77,9 @@ class ClientTransport final : public port::ClientExecutor {
   void expect_breaks() { steady_since_ = Instant::never(); }
   /// Whether a call that began then has a cause to lose its connection.
   bool may_have_broken(Instant began) const;
+  /// The member has ended a client that its slow network made look slow or stalled.
+  void on_eviction() { evicted_at_ = world_.now(); }
+  bool has_evicted_since(Instant began) const { return began <= evicted_at_; }
   /// While the member sends its clients away, it closes the connections of calls over HTTP/1.
   void set_away(bool is_away) { away_until_ = is_away ? Instant::never() : std::min(away_until_, world_.now()); }
   bool was_away_since(Instant began) const { return began <= away_until_; }
@@ -134,6 +137,7 @@ class ClientTransport final : public port::ClientExecutor {
   const port::Loop* loop_ = nullptr;
   bool is_out_of_reach_ = false;
   Instant steady_since_ = Instant::never();
+  Instant evicted_at_;
   Instant away_until_;
   std::uint64_t next_request_ = 1;
   std::uint64_t parts_left_lying_ = 0;
