@@ -73,12 +73,14 @@ StoreRequest range_request(const Keys& keys, const RangeOptions& options) {
   return {kv::Method::range, kv::build_message(fields)};
 }
 
-StoreRequest put_request(BytesView key, BytesView value, std::optional<std::int64_t> lease, bool wants_previous) {
+StoreRequest put_request(BytesView key, std::optional<BytesView> value, std::optional<std::int64_t> lease,
+                         bool wants_previous) {
   const auto fields = [&](auto& out) {
     out.text(proto::PutRequest::key, key);
-    out.text(proto::PutRequest::value, value);
+    out.text(proto::PutRequest::value, value.value_or(""));
     out.varint(proto::PutRequest::lease, lease.value_or(0));
     out.varint(proto::PutRequest::prev_kv, wants_previous);
+    out.varint(proto::PutRequest::ignore_value, !value.has_value());
     out.varint(proto::PutRequest::ignore_lease, !lease.has_value());
   };
   return {kv::Method::put, kv::build_message(fields)};

@@ -49,8 +49,8 @@ struct Condition {
 };
 
 StoreRequest range_request(const Keys& keys, const RangeOptions& options);
-/// Without a `lease`, the key keeps its own.
-StoreRequest put_request(BytesView key, BytesView value, std::optional<std::int64_t> lease,
+/// Without a `value` or a `lease`, the key keeps its own.
+StoreRequest put_request(BytesView key, std::optional<BytesView> value, std::optional<std::int64_t> lease,
                          bool wants_previous = false);
 StoreRequest delete_request(const Keys& keys);
 StoreRequest txn_request(const std::vector<Condition>& conditions, const std::vector<StoreRequest>& success,

@@ -141,7 +141,11 @@ RecipeStep Acquisition::enter() {
   // An existing key keeps its place. It is written anyway, which disarms the clean-up of earlier calls (invariant 2).
   const StoreRequest oldest =
       range_request(contenders(name_), {.limit = 1, .order = KeyOrder::oldest_first, .is_keys_only = true});
-  return {.requests = {txn_request({}, {put_request(key_, value_, lease_, true), oldest})}};
+  const std::vector<StoreRequest> entry = {put_request(key_, value_, lease_, true), oldest};
+  if (is_campaign_) return {.requests = {txn_request({}, entry)}};
+  // The key may be that of a candidate, whose value must stay.
+  const Condition is_missing{{key_}};
+  return {.requests = {txn_request({is_missing}, entry, {put_request(key_, std::nullopt, lease_, true), oldest})}};
 }
 
 RecipeStep Acquisition::on_entered(BytesView response) {

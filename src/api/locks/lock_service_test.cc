@@ -125,6 +125,16 @@ TEST_CASE("a holder keeps the lock if it cancels a second call for it") {
   CHECK(rig.has_key("n/1"));
 }
 
+TEST_CASE("a Lock call keeps the value of a candidate with its name and lease") {
+  LockRig rig;
+  rig.execute(put_request("n/1", "candidate", 1));
+  const RequestId call = rig.lock(1);
+  rig.settle();
+  CHECK(rig.ends == std::vector<StreamEnd>{{call, {}}});
+  const Bytes response = rig.execute(txn_request({}, {put_request("n/1", "", 1, true)}));
+  CHECK(kvs_of(view_txn(response.view()).responses.at(0)).at(0).value == "candidate");
+}
+
 TEST_CASE("a contender whose key was deleted and made again does not get the lock by its former place") {
   LockRig rig;
   rig.lock(1);
