@@ -670,6 +670,31 @@ TEST_CASE("a crowd of large requests gets a status before its first parts overfl
   CHECK(member.inbox.requests.size() == served + 1);
 }
 
+TEST_CASE("large requests get room from both ends of their queue, also beside a connection that can use none") {
+  TestMember member({.limits = {.clients_bytes_max = 8 << 20}});
+  constexpr std::size_t bytes = 1'400'000;
+  std::vector<std::unique_ptr<TestClient>> clients;
+  const auto begin_puts = [&](int count) {
+    TestClient& client = *clients.emplace_back(std::make_unique<TestClient>(member));
+    client.exchange();
+    for (int i = 0; i < count; ++i) client.http2.call(put, filler(bytes + clients.size()), std::nullopt);
+    client.socket.user->on_bytes(client.output());
+    member.settle();
+  };
+  // The first client keeps two of the three reservations, and waits for more.
+  begin_puts(3);
+  for (int i = 0; i < 7; ++i) begin_puts(1);
+  std::vector<std::size_t> served;
+  for (std::size_t turn = 0; turn < 7 * 7; ++turn) {
+    clients[1 + turn % 7]->exchange();
+    for (const ClientRequest& request : std::exchange(member.inbox.requests, {})) {
+      served.push_back(request.message.size() - bytes);
+      member.answer(request.id, Bytes());
+    }
+  }
+  CHECK(served == std::vector<std::size_t>{2, 8, 3, 7, 4, 6, 5});
+}
+
 TEST_CASE("large requests that begin at once hold their first window only once, so that all can wait") {
   TestMember member({.limits = {.clients_bytes_max = 8 << 20}});
   std::vector<std::unique_ptr<TestClient>> clients;

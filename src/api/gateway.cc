@@ -212,8 +212,14 @@ void Gateway::hand_out_room() {
   // Each connection gets one reservation at a time. The others wait again afterwards, so that each is asked once.
   for (bool is_used = true; std::exchange(is_used, false);) {
     std::vector<ClientConnection*> asked;
-    while (const auto number = budget_.take_unreserved())
-      is_used = asked.emplace_back(connections_.at(*number).get())->use_room(Pool::requests) || is_used;
+    while (const auto number = budget_.take_unreserved()) {
+      if (asked.emplace_back(connections_.at(*number).get())->use_room(Pool::requests)) {
+        is_used = true;
+      } else {
+        // It will wait as the newest again, and would otherwise waste each turn of that end.
+        budget_.repeat_turn();
+      }
+    }
     for (ClientConnection* connection : asked) {
       if (connection->waits_for_room()) connection->account().wait_for_reservation();
     }

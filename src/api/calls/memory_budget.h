@@ -105,6 +105,7 @@ class MemoryBudget {
   std::uint64_t allowance(Pool pool) const;
   /// The next connection whose large request may find room. It must wait again if it finds none.
   std::optional<std::uint64_t> take_unreserved();
+  void repeat_turn() { unreserved_.repeat_turn(); }
   /// A full connection that has room again.
   std::optional<std::uint64_t> relieved() const;
 

@@ -31,6 +31,8 @@ class WaitQueue {
     remove(connection);
     return connection;
   }
+  /// The connection that was taken last could not use the room, so the turn stays at its end.
+  void repeat_turn() { takes_newest_ = !takes_newest_; }
 
  private:
   absl::btree_map<std::uint64_t, std::uint64_t> by_ticket_;
