@@ -3,7 +3,7 @@ the median of the rounds. Prints a table and writes it as JSON. Where one member
 (floor_server.cc) takes its turns too.
 
 Usage: bench.py METASTORE ETCD LOAD_CLIENT
-                [kubernetes | apiserver | field | store | age | recorder]
+                [kubernetes | history | apiserver | field | store | age | recorder]
                 [--quick | --smoke] [--only=WORD] [--gigabytes=N] [--peer-disk=DIRECTORY] [--json=PATH]
                 [--against=NAME] [--days=N]
 
@@ -59,7 +59,8 @@ BUSY_CLIENT = 0.8  # A load client that is on a CPU for this share of the time l
 # What runs in place of the usual rows.
 PARTS = {"kubernetes": lambda bench: KubernetesRows(bench).run(), "store": lambda bench: StoreRows(bench).run(),
          "apiserver": lambda bench: ApiserverRows(bench).run(), "field": lambda bench: FieldRows(bench).run(),
-         "recorder": add_recorder_rows, "age": add_age_rows}
+         "recorder": add_recorder_rows, "age": add_age_rows,
+         "history": lambda bench: KubernetesRows(bench).add_history_row()}
 
 
 class Settings:

@@ -13,12 +13,13 @@ from typing import Any
 from tests.bench.calibration import highest_rate
 from tests.bench.cluster_rows import end
 from tests.bench.failures import Failed, attempt, cells, medians
-from tests.bench.process_figures import bytes_to_device, cpu_seconds, megabytes_on_disk
+from tests.bench.process_figures import Peak, bytes_to_device, cpu_seconds, megabytes_on_disk
 from tests.integration.authority import Authority
 from tests.integration.servers import HOST, Cluster, free_ports
 
 FIXED_RATE = 650  # Writes a second of a cluster of 5,000 nodes.
 P99_MAX_MS = 100
+COMPACTION_MS = 300_000  # Kubernetes' interval.
 OnBegin = Callable[[], None] | None  # It is called when all apiservers are connected and watch.
 # The name, the unit, and the largest ratio to etcd that meets the target.
 ROWS = (
@@ -66,6 +67,21 @@ class KubernetesRows:
                                         min(3, self.bench.settings.rounds))
             for name, unit, most in (("writes: p50", "ms", 1), ("CPU of all members", "cores", target)):
                 self.bench.add(f"{title}: {name}", medians(found, name), unit, most, smaller_is_better=True)
+
+    def add_history_row(self) -> None:
+        found = {side: attempt(self.most_memory, side) for side in self.bench.sides}
+        self.bench.add("compaction every 5 minutes: anonymous memory of a member, the most", found, "MiB", 1,
+                       smaller_is_better=True)
+
+    def most_memory(self, side: str) -> float:
+        """A compaction keeps the last interval, so the history is longest just before the second one."""
+        interval = 200 if self.bench.settings.smoke else COMPACTION_MS
+        with (self.filled_cluster(side) as (cluster, endpoints),
+              Peak(lambda: max(member.resident("RssAnon") for member in cluster.members) / 2**20) as memory):
+            self.say(f"{side}: {FIXED_RATE} writes a second for {2.1 * interval / 1e3:g} s")
+            self.succeeding(endpoints, "run", rate=FIXED_RATE, milliseconds=int(2.1 * interval), lag_ms=600_000,
+                            compact_ms=interval)
+        return memory.most
 
     def add_main_rows(self) -> None:
         found = {side: attempt(self.measure, side) for side in self.bench.binaries}
