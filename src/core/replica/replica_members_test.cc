@@ -73,6 +73,21 @@ bool puts(Cluster& cluster, std::uint64_t n, std::uint64_t request) {
   return has_answered(cluster, n, request) && !cluster.at(n).error(request).has_value();
 }
 
+TEST_CASE("an invalid write to a full learner does not stop the writes of the cluster") {
+  Cluster cluster(3, unchecked());
+  cluster.begin();
+  const MemberId id = added(cluster, cluster.leader(), 1, "http://p4:1", true);
+  cluster.join(id);
+  const Replica& learner = cluster.at(id.value()).replica;
+  REQUIRE(cluster.run_until([&] { return learner.status().is_published; }));
+  cluster.post(id.value(), MemoryCharged{Use::gaps, learner.memory().usable()});
+  cluster.ask(id.value(), 2, Method::put, put("", "v"));
+  REQUIRE(has_answered(cluster, id.value(), 2));
+  REQUIRE(learner.is_memory_full());
+  CHECK(cluster.at(id.value()).error(2) == ErrorCode::empty_key);
+  CHECK(puts(cluster, cluster.leader(), 3));
+}
+
 TEST_CASE("a learner that was added through a follower joins, catches up and is promoted") {
   Cluster cluster(3, unchecked());
   cluster.begin();

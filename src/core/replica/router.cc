@@ -100,7 +100,8 @@ void Router::dispatch(Instant now, const ClientRequest& client, Effects& effects
   Result<kv::Request> decoded = kv::decode(client.method, client.message, state_.config.limits);
   if (!decoded) {
     // The quota is checked before the form, so an invalid write on a full member is told about the quota first.
-    if (!parts_.space.has_room(kv::cost(client.method, client.message.view()))) {
+    // That raises the alarm, which a learner must not do.
+    if (!state_.is_learner() && !parts_.space.has_room(kv::cost(client.method, client.message.view()))) {
       return parts_.space.refuse(now, client, effects);
     }
     return effects.replies.push_back({client.id, decoded.error()});
