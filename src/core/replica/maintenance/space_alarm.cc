@@ -82,10 +82,12 @@ void SpaceAlarm::run(Instant now, Effects& effects) {
   // The margin keeps the alarm from coming back at once.
   if (state_.is_memory_full(is_memory_full_ ? memory.kept_max() / 10 : 0) != is_memory_full_) {
     is_memory_full_ = !is_memory_full_;
-    effects.log_lines.push_back(
-        {is_memory_full_ ? LogLevel::warn : LogLevel::info,
-         is_memory_full_ ? "memory is full; compact, delete keys, or raise --memory-limit" : "memory has room again",
-         {{"kept-bytes", memory.kept()}, {"memory-limit", memory.limit_bytes()}}});
+    const char* const full = state_.is_learner()
+                                 ? "memory is full; this learner takes no entries until you raise --memory-limit"
+                                 : "memory is full; compact, delete keys, or raise --memory-limit";
+    effects.log_lines.push_back({is_memory_full_ ? LogLevel::warn : LogLevel::info,
+                                 is_memory_full_ ? full : "memory has room again",
+                                 {{"kept-bytes", memory.kept()}, {"memory-limit", memory.limit_bytes()}}});
     if (is_memory_full_) add_leases(*state_.applier, effects.log_lines.back());
     if (is_memory_full_ && memory.charged(Use::gaps) > memory.kept() / 8)
       effects.log_lines.back().fields.push_back({"bytes-that-a-restart-frees", memory.charged(Use::gaps)});
