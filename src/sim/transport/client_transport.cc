@@ -31,13 +31,20 @@ Line* find_room(std::list<Line>& lines, std::uint64_t calls_max) {
   return nullptr;
 }
 
+/// A small memory limit is sometimes raised, by less than this.
+std::uint64_t raise_bytes_max(std::uint64_t limit) {
+  return limit < memory_bytes_min ? std::min<std::uint64_t>(limit / 32, 32'768) : 0;
+}
+
 }  // namespace
 
 /// A time in which the member is told that answers back up, as a gateway does beside slow readers.
 class ClientTransport::Backlog final : private port::Task {
  public:
   Backlog(ClientTransport& transport, Duration length) : transport_(transport) {
-    transport.post(MemoryCharged{Use::answers, Memory(transport.plan().limits).share(Use::answers)});
+    Memory memory(transport.plan().limits);
+    memory.resize(memory.limit_bytes() + raise_bytes_max(memory.limit_bytes()));
+    transport.post(MemoryCharged{Use::answers, memory.share(Use::answers)});
     timer_ = transport.world_.after(length, *this);
   }
   bool is_over() const { return is_over_; }
@@ -133,8 +140,7 @@ void ClientTransport::draw_measurements() {
   const std::uint64_t limit = plan_.limits.memory_bytes_max;
   if (limit >= memory_bytes_min || inbox_ == nullptr || !readers_.chance(1, 50)) return;
   // The limit stays above the planned one, and the charge within what the ledger leaves for it.
-  if (readers_.chance(1, 4))
-    return post(MemoryResized{limit + readers_.below(std::min<std::uint64_t>(limit / 32, 32'768))});
+  if (readers_.chance(1, 4)) return post(MemoryResized{limit + readers_.below(raise_bytes_max(limit))});
   post(MemoryCharged{Use::other, readers_.below(limit / 8)});
 }
 
