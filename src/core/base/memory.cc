@@ -53,6 +53,11 @@ bool Memory::is_full(std::uint64_t more_bytes) const {
   return kept() + left_of(more_bytes, charged(Use::gaps)) > kept_max();
 }
 
+bool Memory::is_outgrown(std::uint64_t more_bytes) const {
+  // The reserve is for the writes that precede the alarm.
+  return kept() + deletion_bytes_ + more_bytes > usable() + reserve();
+}
+
 bool Memory::is_crowded(std::uint64_t more_bytes) const {
   const std::uint64_t unexplained = left_of(charged(Use::other) + more_bytes, program_bytes());
   return kept() + unexplained > kept_max() + 4 * reserve() + limit_bytes() / 16 && !is_full();

@@ -115,6 +115,9 @@ class Memory {
   std::uint64_t kept_max() const;
   /// Whether the store leaves too little for work, or for a delete of all keys. `more_bytes` may use its gaps.
   bool is_full(std::uint64_t more_bytes = 0) const;
+  /// Whether the store has grown further than the alarm of a voter with this limit would have let it. Deletes do not
+  /// change that.
+  bool is_outgrown(std::uint64_t more_bytes = 0) const;
   /// Whether the store is not full, but Use::other and `more_bytes` have taken its room. The member then refuses
   /// writes. It raises no alarm, because an alarm would stop the other members too, and outlast the cause.
   bool is_crowded(std::uint64_t more_bytes = 0) const;

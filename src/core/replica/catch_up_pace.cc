@@ -19,7 +19,7 @@ bool CatchUpPace::is_dispensable() const {
 bool CatchUpPace::must_delay() const {
   const WriteBacklog backlog(state_);
   if (backlog.threatens_memory()) return true;
-  if (state_.is_memory_full() && state_.is_learner()) return true;
+  if (state_.memory.is_outgrown() && state_.is_learner()) return true;
   const bool is_strained = backlog.strains_engine() || state_.memory.kept() > state_.memory.usable();
   return is_strained && state_.raft.lacks_committed_entries() && is_dispensable();
 }

@@ -3,7 +3,9 @@
 // delays its acknowledgements, and the leader's window fills. This happens only while the follower lacks committed
 // entries, and the other voters that it is connected to form a majority without it.
 //
-// Any follower delays once the waiting changes threaten its memory limit, and so does a learner whose memory is full.
+// Any follower delays once the waiting changes threaten its memory limit. A learner raises no alarm, so it also delays
+// once the store has outgrown its memory. It must not delay earlier: it would miss the deletes that free a full
+// cluster, and could not replace one of its members.
 #ifndef METASTORE_CORE_REPLICA_CATCH_UP_PACE_H_
 #define METASTORE_CORE_REPLICA_CATCH_UP_PACE_H_
 

@@ -88,6 +88,27 @@ TEST_CASE("an invalid write to a full learner does not stop the writes of the cl
   CHECK(puts(cluster, cluster.leader(), 3));
 }
 
+TEST_CASE("a learner takes entries while it is as full as a voter can be, and stops beyond that") {
+  Config config = unchecked();
+  config.limits.append_message_bytes_max = config.limits.append_window_bytes_max = 100;
+  Cluster cluster(3, config);
+  cluster.begin();
+  const MemberId id = added(cluster, cluster.leader(), 1, "http://p4:1", true);
+  cluster.join(id);
+  const Replica& learner = cluster.at(id.value()).replica;
+  REQUIRE(cluster.run_until([&] { return learner.status().is_published; }));
+  std::uint64_t request = 1;
+  const auto keeps_up_with = [&](std::uint64_t gap_bytes) {
+    cluster.post(id.value(), MemoryCharged{Use::gaps, gap_bytes});
+    for (int i = 0; i < 20; ++i) REQUIRE(puts(cluster, cluster.leader(), ++request));
+    REQUIRE(learner.is_memory_full());
+    const Revision revision = cluster.at(cluster.leader()).replica.status().revision;
+    return cluster.run_until([&] { return learner.status().revision == revision; }, config.election_timeout);
+  };
+  CHECK(keeps_up_with(learner.memory().usable()));
+  CHECK(!keeps_up_with(learner.memory().loadable()));
+}
+
 TEST_CASE("a learner that was added through a follower joins, catches up and is promoted") {
   Cluster cluster(3, unchecked());
   cluster.begin();

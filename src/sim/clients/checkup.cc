@@ -54,7 +54,7 @@ void Checkup::choose_member() {
   std::vector<std::uint64_t> voters;
   for (const std::uint64_t number : draw_order(stage_.plan, prng_)) {
     const Machine& machine = *machines_[number - 1];
-    if (!machine.is_admitted() || machine.is_full_learner()) continue;
+    if (!machine.is_admitted()) continue;
     if (machine.is_down() || !machine.is_ready() || machine.status().leader != leader.id()) return;
     if (machine.replica().members().is_provisional() || machine.replica().health().sends_clients_away()) return;
     // Under a tiny append window, a follower needs minutes to gain on the lease checkpoints. Its reads would time out.

@@ -171,8 +171,6 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   bool holds_vote_for(MemberId candidate) const { return message_faults_.holds_vote_for(candidate); }
   /// Requires, for both: !is_down().
   const Replica& replica() const { return member_->replica(); }
-  /// Whether it is a learner that may accept no more entries (docs/reference/memory.md).
-  bool is_full_learner() const { return !is_down() && status().is_learner && member_oracles_.pressure().may_be_full(); }
   bool was_memory_full() const { return was_memory_full_; }
   const Subject& subject() const { return subject_; }
   const storage::Scrub& scrub() const { return *member_->scrub(); }

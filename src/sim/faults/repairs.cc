@@ -96,8 +96,6 @@ void Repairs::choose(std::uint64_t victim) {
 
 void Repairs::begin_next() {
   if (plan_.is_in_memory || (!will_damage_ && !will_split_ && !will_corrupt_)) return end();
-  // Such a learner takes no entries, so it never comes to rest.
-  if (std::ranges::any_of(machines_, &Machine::is_full_learner)) return end();
   if (!is_at_rest()) return;
   const Machine& leader = machine_at(leader_);
   const auto running = std::ranges::count(machines_, false, &Machine::is_down);

@@ -107,7 +107,7 @@ bool FinalPhase::have_members_caught_up() {
     }
   }
   return std::all_of(machines_.begin(), machines_.end(), [&](const auto& machine) {
-    return !machine->is_admitted() || machine->is_full_learner() ||
+    return !machine->is_admitted() ||
            (!machine->is_down() && machine->status().applied_index >= *owed_ && !machine->members().replacement());
   });
 }

@@ -80,7 +80,8 @@ void SpaceAlarm::on_alarms(const kv::Applied& applied, Effects& effects) {
 void SpaceAlarm::run(Instant now, Effects& effects) {
   const Memory& memory = state_.memory;
   // The margin keeps the alarm from coming back at once.
-  if (state_.is_memory_full(is_memory_full_ ? memory.kept_max() / 10 : 0) != is_memory_full_) {
+  const std::uint64_t margin = is_memory_full_ ? memory.kept_max() / 10 : 0;
+  if ((state_.is_learner() ? memory.is_outgrown(margin) : memory.is_full(margin)) != is_memory_full_) {
     is_memory_full_ = !is_memory_full_;
     const char* const full = state_.is_learner()
                                  ? "memory is full; this learner takes no entries until you raise --memory-limit"

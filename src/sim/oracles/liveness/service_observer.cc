@@ -118,9 +118,7 @@ RunningMember ServiceObserver::running_member() const {
   member.voters = raft.conf_state().voters;
   member.applied_index = subject_.replica().status().applied_index;
   member.last_index = raft.last_index();
-  // A learner acknowledges no entries while its memory is full.
-  const bool may_hold_back = pressure_.may_be_full() && std::ranges::count(member.voters, subject_.id) == 0;
-  member.is_settled = !has_just_connected && counts.messages_overflowed == overflowed_ && !may_hold_back;
+  member.is_settled = !has_just_connected && counts.messages_overflowed == overflowed_;
   for (const raft::PeerStatus& peer : peers) member.followers.insert(peer.id);
   member.probes = std::ranges::any_of(peers, &raft::PeerStatus::is_probed);
   return member;

@@ -10,16 +10,16 @@
 #include <set>
 #include <utility>
 
-#include "sim/oracles/liveness/pressure.h"
 #include "sim/oracles/liveness/service.h"
 #include "sim/oracles/raft/raft_oracles.h"
+#include "sim/oracles/subject.h"
 
 namespace metastore::sim {
 
 class ServiceObserver {
  public:
-  ServiceObserver(const Subject& subject, const Pressure& pressure, ServiceOracle& service, RaftOracles& raft_oracles)
-      : subject_(subject), pressure_(pressure), service_(service), raft_oracles_(raft_oracles) {}
+  ServiceObserver(const Subject& subject, ServiceOracle& service, RaftOracles& raft_oracles)
+      : subject_(subject), service_(service), raft_oracles_(raft_oracles) {}
 
   void on_input(const Input& input);
   void on_turn(const ReplicaStatus& status, const Effects& effects);
@@ -39,7 +39,6 @@ class ServiceObserver {
   void see_followers_catch_up(const ReplicaStatus& status);
 
   const Subject& subject_;
-  const Pressure& pressure_;
   ServiceOracle& service_;
   RaftOracles& raft_oracles_;
   /// Log writes that are not durable yet, with their start times.

@@ -47,8 +47,7 @@ bool has_compacted_record(const Subject& subject, Revision compacted) {
 std::string find_waste(const Subject& subject) {
   const Replica& replica = subject.replica();
   if (subject.member->checkpointer() == nullptr || !replica.has_store()) return "";
-  // A learner with a full memory may be offered snapshots without end.
-  if (!replica.status().is_learner && std::ranges::count(subject.files->names_in("member/db"), "staged") > 0)
+  if (std::ranges::count(subject.files->names_in("member/db"), "staged") > 0)
     return "a member keeps the file of a snapshot";
   RowCount leases;
   if (subject.member->checkpointer()->jobs().engine->read(Table::leases, leases).ok() &&

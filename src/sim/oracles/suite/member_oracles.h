@@ -84,7 +84,7 @@ class MemberOracles {
   Pressure pressure_{subject_};
   RaftObserver raft_{subject_, oracles_.raft()};
   LeaseObserver leases_{subject_, oracles_.lease_log(), oracles_.access()};
-  ServiceObserver service_{subject_, pressure_, oracles_.service(), oracles_.raft()};
+  ServiceObserver service_{subject_, oracles_.service(), oracles_.raft()};
   WholeResponseOracle answers_{subject_, pressure_};
   PromptnessObserver promptness_{subject_, pressure_, oracles_.promptness()};
   MemoryOracles memory_{subject_};
