@@ -90,8 +90,8 @@ endforeach
 protoc = find_program('protoc')
 python = find_program('python3')
 
-# The fuzzer's probes would slow down the code that no fuzz target tests.
-unfuzzed_args = part == 'checked' ? ['-fno-sanitize=fuzzer-no-link'] : []
+# No fuzz target tests the code below. With sanitizers, optimising it takes longer than running it.
+unfuzzed_args = part == 'checked' ? ['-O0', '-fno-sanitize=fuzzer-no-link'] : []
 # -Og compiles in about half the time of -O2, and even faster than -O0. It is for code that no request waits for.
 cold_dep = declare_dependency(compile_args: optimises_less ? ['-Og', '-g0'] : unfuzzed_args)
 # For the code that runs and judges each event of a seed.
@@ -99,9 +99,7 @@ seeds_dep = declare_dependency(compile_args: optimises_less ? ['-O1', '-g0'] : u
 script_dep = declare_dependency(include_directories: include_directories('.'))
 # doctest's macros use __COUNTER__, which clang calls an extension.
 doctest_args = ['-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS', cpp.get_id() == 'clang' ? '-Wno-c2y-extensions' : []]
-# With sanitizers, optimising a test takes longer than running it.
-doctest_dep = declare_dependency(compile_args: [doctest_args, part == 'checked' ? '-O0' : []],
-  dependencies: [cold_dep, script_dep],
+doctest_dep = declare_dependency(compile_args: doctest_args, dependencies: [cold_dep, script_dep],
   link_with: static_library('doctest_main', 'tests/doctest_main.cc', dependencies: cold_dep, build_by_default: false,
     cpp_args: [doctest_args, '-DMETASTORE_ROOT="@0@"'.format(meson.project_source_root())]))
 # Runs a test in Python, and reports the cases that it skips.

@@ -4,8 +4,10 @@
 
 verify_stages=(format lint_shell lint_python build_gcc tidy unit)
 test_stages=("${verify_stages[@]}" seeds integration)
-deep_stages=(build_all slow clang_tidy build_asan unit_asan fuzz equal_hashes seeds_asan build_tsan threads fresh_seeds
-  long_runs mutants production_bug models upgrade chart ecosystem console crash)
+# These tests of real members mostly wait, so the longest build runs beside them.
+waiting_stages=(slow chart ecosystem console crash)
+deep_stages=(build_all build_asan "${waiting_stages[@]}" clang_tidy unit_asan fuzz equal_hashes seeds_asan build_tsan
+  threads fresh_seeds long_runs mutants production_bug models upgrade)
 systems_stages=(debian_13 newest_toolchain build_arm64 unit_arm64 beside_amd64 image guest kubelet cluster)
 
 # With CI=true, any other skip is a failure. Each pattern matches the end of a line `SKIPPED NAME: REASON`.
@@ -89,10 +91,16 @@ run_stages() {  # STAGE...: each has a function stage_NAME
   mkdir -p build/log
   : >"$results"
   for name in "$@"; do
-    stage "$name"
+    is_among "$name" "${waiting_stages[@]}" || wait
+    if [[ $name == build_asan ]]; then
+      (renice -n 19 -p $BASHPID >/dev/null && stage "$name") &
+    else
+      stage "$name"
+    fi
     # Each later stage would only try that build again.
     ! grep -qxE 'FAILED build_(gcc|all)' "$results" || break
   done
+  wait
   printf '%-7s %-18s %8s s\n' '' total "$(seconds_since "$began")"
   grep -aE '^(FAILED|SKIPPED) ' "$results" || true
   printf '%d passed, %d failed, %d skipped\n' "$(count PASSED "$results")" "$(count FAILED "$results")" \
