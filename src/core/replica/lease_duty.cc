@@ -91,7 +91,10 @@ void LeaseDuty::keep_alive(Instant now, const StreamRequest& message, Effects& e
   calls_.keep_alives.add(message.id, key, lease);
   const auth::Caller& caller = calls_.streams.caller(message.id);
   if (!state_.is_leader()) return leader_calls_.ask({key, kv::Method::lease_keep_alive, message.message, caller});
-  calls_.reads.gather({key, std::move(request).value()});
+  // As in etcd, this is decided once. A lease that appears later may have its revocation among the committed entries.
+  const bool is_fast =
+      state_.config.has_fast_keep_alives && state_.lessor().exists(lease) && !LeaderCalls::is_from_peer(message.id);
+  calls_.reads.gather({.key = key, .request = std::move(request).value(), .is_fast = is_fast});
 }
 
 void LeaseDuty::answer_keep_alives(Instant now, Effects& effects) {

@@ -99,6 +99,22 @@ TEST_CASE("with FastLeaseKeepAlive, only the keep-alive of a known lease overtak
   }
 }
 
+TEST_CASE("with FastLeaseKeepAlive, a keep-alive does not slip between a committed grant and its revocation") {
+  Config config = test_config();
+  config.has_fast_keep_alives = true;
+  config.limits.apply_bytes_a_step = 1;
+  LessorLeader leader(config);
+  leader.turn({StreamOpened{renewals, kv::Method::lease_keep_alive}});
+  for (int id = 10; id < 30; ++id) leader.turn({leader.request(id, kv::Method::lease_grant, grant(id, 6))});
+  etcdserverpb::LeaseRevokeRequest revocation;
+  revocation.set_id(19);
+  leader.turn({leader.request(30, kv::Method::lease_revoke, encoded(revocation))});
+  leader.turn({LogWritten{leader.log.back().id}});
+  leader.turn({StreamRequest{renewals, keep_alive(19)}});
+  leader.settle();
+  CHECK(leader.told() == Told{0});
+}
+
 TEST_CASE("an idle member wakes up for the lease that ends next") {
   LessorLeader leader;
   leader.ask(kv::Method::lease_grant, grant(7, 5));

@@ -338,8 +338,7 @@ void Router::take_confirmed_reads() {
   }
   if (!state_.config.has_fast_keep_alives || !state_.lessor().is_primary()) return;
   calls_.reads.take_early([&](const Read& read) {
-    const auto* asked = get_if<kv::LeaseKeepAliveRequest>(&read.request.body());
-    if (asked == nullptr || !state_.lessor().exists(LeaseId(asked->id))) return false;
+    if (!read.is_fast) return false;
     if (const auto stream = calls_.waiting.find(read.key)) calls_.keep_alives.confirm(*stream, read.key);
     return true;
   });

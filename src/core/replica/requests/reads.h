@@ -26,7 +26,8 @@ struct Read {
   auth::Caller caller = {};
   bool is_barrier = false;    ///< Nothing is read: a held call waits for this (see Admissions).
   Bytes leaders_answer = {};  ///< To a time to live. Only the keys are read here (see LeaderCalls).
-  METASTORE_FIELDS(key, request, caller, is_barrier, leaders_answer);
+  bool is_fast = false;       ///< A keep-alive that need not wait until the committed entries are applied.
+  METASTORE_FIELDS(key, request, caller, is_barrier, leaders_answer, is_fast);
 };
 
 class Reads {

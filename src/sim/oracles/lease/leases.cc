@@ -22,6 +22,7 @@ struct Sign {
   std::uint64_t member = 0;
   /// A revision that deleted the keys has no time of its own. Then `returned` is when a client first knew of it.
   bool is_dated = true;
+  bool is_keep_alive = false;
 };
 
 struct Promise {
@@ -168,7 +169,11 @@ class LeaseCheck {
     if (asked.ttl_seconds <= 0) {
       return story.gone.push_back({asked.asked, asked.returned, "a keep-alive did not find it", member});
     }
-    story.alive.push_back({asked.asked, asked.returned, "it was kept alive", member});
+    story.alive.push_back({.asked = asked.asked,
+                           .returned = asked.returned,
+                           .what = "it was kept alive",
+                           .member = member,
+                           .is_keep_alive = true});
     story.promises.push_back({asked.asked, asked.returned, asked.ttl_seconds});
   }
 
@@ -261,9 +266,16 @@ class LeaseCheck {
                        [&](const Operation* revoke) { return revoke->invoked <= sign.returned; });
   }
 
+  /// A follower may show a revocation before the leader has applied it. A fast keep-alive does not wait for that.
+  bool may_overtake(const Story& story, const Sign& life, const Sign& end) const {
+    return terms_.has_fast_keep_alives && !terms_.is_alone && life.is_keep_alive && may_be_revoked(story, end) &&
+           life.asked <= end.returned + terms_.slack(history_);
+  }
+
   void check_end(std::int64_t id, const Story& story, const Sign& sign) {
     for (const Sign& life : story.alive) {
-      if (life.asked > sign.returned) return fail(life.returned, id, described(life) + ", but " + described(sign));
+      if (life.asked > sign.returned && !may_overtake(story, life, sign))
+        return fail(life.returned, id, described(life) + ", but " + described(sign));
     }
     if (may_be_revoked(story, sign)) return;
     for (const Promise& promise : story.promises) {

@@ -29,6 +29,7 @@ struct LeaseTerms {
   Duration slack_a_request;
   Duration repeats_after;  ///< A follower repeats an unanswered keep-alive after so long.
   Duration underway;       ///< The longest delay of a forwarded keep-alive. `slack_at_least` includes it.
+  bool has_fast_keep_alives = false;
   /// By how much a member's clock may deviate in `meanwhile`.
   Duration drift(Duration meanwhile) const {
     if (meanwhile <= Duration()) return Duration();

@@ -52,7 +52,8 @@ inline LeaseTerms lease_terms(const Plan& plan) {
           // Each request may need a log write and a round trip to a peer of its own.
           .slack_a_request = plan.disk.work_max + plan.disk.stall + round_trip,
           .repeats_after = plan.election_timeout,
-          .underway = underway};
+          .underway = underway,
+          .has_fast_keep_alives = plan.tuning.has_fast_keep_alives};
 }
 
 /// ServiceTerms explains each of these bounds.
