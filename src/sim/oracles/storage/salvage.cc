@@ -31,7 +31,9 @@ struct WrittenLog {
       last[entry->index] = all[{entry->index, entry->term}] = written;
     } else if (const auto* mark = get_if<raft::Mark>(&record)) {
       marks[{mark->index, mark->term}] = number;
-      if (!last.empty() && (mark->index < last.begin()->first || term_at(mark->index) == mark->term)) return;
+      // The mark's entry may have been in a segment that is removed.
+      const bool is_removed = !last.contains(mark->index) && last.upper_bound(mark->index) != last.end();
+      if (is_removed || term_at(mark->index) == mark->term) return;
       if (!last.empty() && mark->index < last.rbegin()->first) replacements.push_back(number);
       last = {{mark->index, {{.term = mark->term, .index = mark->index}, Term(), number}}};
     }
