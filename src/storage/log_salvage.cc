@@ -71,6 +71,8 @@ class LogSalvager {
     // Whatever the log held before, the entry that directly follows the checkpoint's mark continues it.
     const bool awaits_first = mark.index == checkpoint_.index && log.entries.empty();
     if (mark.index >= last_seen_ || awaits_first) is_linked_ = mark.term == term_at(mark.index);
+    // A snapshot of another term has replaced the entries that were found.
+    if (term_at(mark.index) != Term() && term_at(mark.index) != mark.term) is_linked_ = false;
     if (mark.index == checkpoint_.index && mark.term == checkpoint_.term) log.has_mark = true;
     return true;
   }

@@ -59,5 +59,16 @@ TEST_CASE("the entries behind a snapshot are salvaged, also if it has replaced a
   CHECK(salvage_log(written.files, wal_directory, snapshot).value().entries == writes.back().append);
 }
 
+TEST_CASE("the entries after a snapshot are not joined to the log that it has replaced") {
+  const std::vector former = {entry(2, 2, "a"), entry(2, 3, "b"), entry(2, 4, "c"), entry(2, 5, "d")};
+  Written written({{write_of(1, former, state_of(2, 0, 1))}});
+  const raft::ConfState conf{.voters = {MemberId(11), MemberId(12)}};
+  std::vector writes{write_of(2, {}, state_of(4, 0, 3)), write_of(3, {entry(4, 4, "e")}, {})};
+  writes.front().mark = {LogIndex(3), Term(3), conf};
+  REQUIRE(recover_in(written.files).wal->append(writes).ok());
+  const SalvagedLog log = salvage_log(written.files, wal_directory, {LogIndex(2), Term(2), conf}).value();
+  CHECK(log.entries == std::vector(former.begin() + 1, former.end()));
+}
+
 }  // namespace
 }  // namespace metastore::storage::log_salvage_test
