@@ -199,6 +199,26 @@ TEST_CASE("a slow upload gets a status only when another one waits for its room"
   CHECK(member.causes().at(0).starts_with("a stream is reset: it is the slowest"));
 }
 
+TEST_CASE("a stalled small request stays if a call waits only for reservations to end") {
+  SmallMember member;
+  const auto begin_put = [](FrameWriter& write, std::uint32_t stream, std::uint32_t bytes) {
+    return write.headers(stream, testing::grpc_headers(put), false) +
+           FrameWriter::data(stream, '\0' + http2::number_bytes(bytes), false);
+  };
+  FrameWriter small_writer;
+  member.exchange(member.connect(), FrameWriter::opening() + begin_put(small_writer, 1, 100));
+  FakeSocket& large = member.connect();
+  FrameWriter large_writer;
+  member.exchange(large, FrameWriter::opening() + begin_put(large_writer, 1, 300'000));
+  member.exchange(large, begin_put(large_writer, 3, 300'000));
+  for (int i = 0; i < 10; ++i) {
+    member.loop.advance(Duration::seconds(1));
+    member.exchange(large, FrameWriter::data(1, "x", false));
+  }
+  CHECK(member.causes().empty());
+  CHECK(member.gateway.budget().has_waiter(Pool::requests));
+}
+
 TEST_CASE("the replica is told what answers hold, and when a connection has its share") {
   SmallMember member;
   TestClient& client = member.client();

@@ -69,6 +69,11 @@ void Evictions::look(Instant now) {
 std::vector<Holder> Evictions::rank(Pool pool, Instant since, Instant now) const {
   std::vector<Holder> holders;
   for (const auto& [number, connection] : connections_) connection->add_holders(pool, since, now, holders);
+  // If only the operator's limit on reservations is reached, ending a small request makes no room for a large one.
+  if (pool == Pool::requests && !overflows_[pool] && budget_.allowance(pool) < budget_.level(pool).room_below_mark()) {
+    std::erase_if(holders,
+                  [this](const Holder& one) { return !budget_.is_large_request(left_of(one.bytes, open_call_bytes)); });
+  }
   for (Holder& holder : holders) {
     if (holder.is_slow() && holder.bytes_a_second > fast_bytes_a_second_) holder.bytes_a_second = Holder::keeps_up;
   }
