@@ -131,6 +131,13 @@ class Accounting(unittest.TestCase):
         rows = self.screen("--user=root:pass:word", "--window=5m").partition("BUSIEST CLIENTS")[2]
         self.assertLess(rows.index("sorter"), rows.index("getter"))
 
+    def test_the_check_of_a_password_counts_as_work(self):
+        self.serve()
+        self.client.enable_auth("/ann/")
+        before = self.page("top?seconds=300", ROOT)["total"]["work_bytes"]
+        self.assertNotEqual(self.client.attempt("auth/authenticate", {"name": "root", "password": "wrong"})[0], 200)
+        self.assertGreater(self.page("top?seconds=300", ROOT)["total"]["work_bytes"], before)
+
     def test_levels_and_leases_are_paged_and_history_falls_with_a_compaction(self):
         self.serve("--compaction-batch-limit=500")
         for _ in range(2):

@@ -183,6 +183,18 @@ TEST_CASE("a listing begins only at a revision that can be read") {
   CHECK(begun.error() == ErrorCode::future_revision);
 }
 
+TEST_CASE("a sort counts the memory of the records that it holds") {
+  mvcc::Store store;
+  mvcc::Transaction transaction(store);
+  for (int i = 0; i < 1'000; ++i) transaction.put("k" + std::to_string(i), "v", LeaseId());
+  transaction.commit();
+  Listing listing({.range = {"k", "l"}, .sort_order = SortOrder::descend}, store.current_revision());
+  std::uint64_t keys = 1'000'000;
+  SortedValues sorted;
+  REQUIRE(listing.measure(store, keys, sorted));
+  CHECK(listing.held_bytes() >= 1'000 * sizeof(mvcc::Record));
+}
+
 TEST_CASE("a stream refuses sort orders and filters") {
   const auto refusal = [](pb::RangeRequest range) {
     range.set_key("k");

@@ -179,6 +179,19 @@ TEST_CASE("a compaction frees what no reader pins, and the rest later") {
   }
 }
 
+TEST_CASE("the memory that waits to be freed falls with each step of a compaction") {
+  Store store;
+  for (int i = 0; i < 2'000; ++i) {
+    Transaction transaction(store);
+    transaction.put("k", std::string(50, 'v'), LeaseId());
+    transaction.commit();
+  }
+  REQUIRE(store.compact(store.current_revision()).ok());
+  const std::uint64_t all_bytes = store.unfreed_memory();
+  REQUIRE(!store.compact_some(1'000, unpinned));
+  CHECK(store.unfreed_memory() < all_bytes * 3 / 4);
+}
+
 TEST_CASE("the hash of a large value is its XXH3 on every processor") {
   std::string bytes;
   for (int i = 0; i < 1'000; ++i) bytes += std::to_string(i);
