@@ -111,17 +111,18 @@ TEST_CASE("bad requests are answered at once with etcd's error") {
   CHECK(driver.error(3) == ErrorCode::request_too_large);
 }
 
-TEST_CASE("the number of waiting requests is bounded") {
+TEST_CASE("waiting reads and waiting proposals each have a bound of their own") {
   Config config = test_config();
   config.limits.proposals_pending_max = 2;
   config.limits.reads_pending_max = 3;
   Driver driver(config);
-  driver.turn({driver.request(1, kv::Method::put, put("a", "1")), driver.request(2, kv::Method::put, put("b", "1")),
-               driver.request(3, kv::Method::put, put("c", "1")), driver.request(4, kv::Method::range, range("a")),
-               driver.request(5, kv::Method::range, range("a"))});
-  CHECK(driver.error(3) == ErrorCode::too_many_requests);
-  CHECK_FALSE(driver.error(4).has_value());
-  CHECK(driver.error(5) == ErrorCode::too_many_requests);
+  // The odd requests are reads.
+  for (std::uint64_t id = 1; id <= 7; id += 2) {
+    driver.turn(
+        {driver.request(id, kv::Method::range, range("a")), driver.request(id + 1, kv::Method::put, put("a", "1"))});
+  }
+  for (const std::uint64_t id : {1, 2, 3, 4, 5}) CHECK_FALSE(driver.has_answered(id));
+  for (const std::uint64_t id : {6, 7, 8}) CHECK(driver.error(id) == ErrorCode::too_many_requests);
 }
 
 TEST_CASE("clients that give up and retry do not fill a slow log") {

@@ -164,7 +164,7 @@ void Router::propose(Instant now, const ClientRequest& client, const kv::Request
   const auto* txn = get_if<kv::TxnRequest>(&request.body());
   const Limits& limits = state_.config.limits;
   const std::uint64_t allowance = parts_.proposals.allowance(client.method == kv::Method::lease_revoke);
-  const std::uint64_t pending = calls_.waiting.size() + calls_.large_answers.of_proposals();
+  const std::uint64_t pending = calls_.waiting.proposals() + calls_.large_answers.of_proposals();
   if (calls_.refuse_if_crowded(Waiting::For::proposal, pending / allowance, client.id, effects)) return;
   if (const Limit limit = parts_.proposals.overload(allowance)) return calls_.refuse_at(limit, client.id, effects);
   const auth::Caller caller = state_.identify(now, client.caller);

@@ -41,7 +41,7 @@ struct Calls {
   void refuse_at(Limit limit, RequestId id, Effects& effects);
   /// Refuses the call, and returns true, if as many calls are pending as the limit for its kind allows.
   bool refuse_if_crowded(Waiting::For what, RequestId id, Effects& effects) {
-    return refuse_if_crowded(what, waiting.size(), id, effects);
+    return refuse_if_crowded(what, what == Waiting::For::proposal ? waiting.proposals() : waiting.reads(), id, effects);
   }
   /// The same for calls that do not all wait in `waiting`.
   bool refuse_if_crowded(Waiting::For what, std::uint64_t pending, RequestId id, Effects& effects);

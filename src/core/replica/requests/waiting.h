@@ -69,6 +69,7 @@ class Waiting {
   Instant next_deadline() const { return next().first; }
   std::size_t size() const { return requests_.size(); }
   std::size_t proposals() const { return proposals_; }
+  std::size_t reads() const { return size() - proposals_; }
   bool empty() const { return requests_.empty(); }
 
  private:

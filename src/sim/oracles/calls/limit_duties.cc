@@ -20,14 +20,14 @@ Limit LimitDutyOracle::limit_of_request(const ClientRequest& request) const {
   const auth::Caller& caller = request.caller;
   if (caller.kind == auth::Caller::Kind::member || (caller.proven_at != 0 && caller.proven_at != auth::ageless))
     return nullptr;
-  const std::uint64_t waiting = subject_.replica().calls().waiting.size();
+  const Waiting& waiting = subject_.replica().calls().waiting;
   if (request.method == kv::Method::range || request.method == kv::Method::lease_time_to_live)
-    return waiting >= limits().reads_pending_max ? &Limits::reads_pending_max : nullptr;
+    return waiting.reads() >= limits().reads_pending_max ? &Limits::reads_pending_max : nullptr;
   // A put without space may wait for its alarm.
   const bool has_space = subject_.replica().config().quota_bytes < 0 && limits().memory_bytes_max >= no_bound;
   if (request.method != kv::Method::delete_range && (request.method != kv::Method::put || !has_space)) return nullptr;
   if (request.message.size() > limits().request_bytes_max) return &Limits::request_bytes_max;
-  return waiting >= limits().proposals_pending_max ? &Limits::proposals_pending_max : limit_of_write(1);
+  return waiting.proposals() >= limits().proposals_pending_max ? &Limits::proposals_pending_max : limit_of_write(1);
 }
 
 void LimitDutyOracle::check_forward() {
