@@ -778,6 +778,20 @@ TEST_CASE("while the replica has many requests, a connection that sends much is 
   CHECK(successes(client) == 31);
 }
 
+TEST_CASE("a refused connection gets its errors even while the replica has many requests") {
+  TestMember member({.limits = {.clients_bytes_max = budget_bytes, .connections_max = 1}});
+  TestClient busy(member);
+  for (int i = 0; i < 26; ++i) {
+    busy.http2.call(put, filler(20'000), std::nullopt);
+    busy.exchange();
+  }
+  REQUIRE(member.gateway.budget().is_replica_behind());
+  TestClient refused(member);
+  for (int i = 0; i < 10; ++i) refused.http2.call(put, filler(2'000), std::nullopt);
+  refused.exchange();
+  CHECK(std::ranges::count(refused.results, StatusCode::unavailable, &CallResult::code) == 10);
+}
+
 TEST_CASE("a connection that sends much is read all the same while its answers wait for a window") {
   SmallMember member;
   TestClient& writer = member.client();

@@ -91,7 +91,10 @@ class ClientConnection final : private port::ConnectionUser, private port::Task 
   bool waits_for_drain() const { return is_writing_ && is_backed_up(); }
   /// Whether the last flush could send nothing of its answers, because the client's window is used up.
   bool waits_for_window() const { return waits_for_window_; }
-  bool must_wait(std::uint64_t bytes) const { return account_.must_wait_to_be_read(bytes, waits_for_window_); }
+  bool must_wait(std::uint64_t bytes) const {
+    // The calls of a refused connection never reach the replica.
+    return admission_ != Admission::refused && account_.must_wait_to_be_read(bytes, waits_for_window_);
+  }
   std::uint64_t unread_bytes() const { return unread_.size(); }
 
   /// Writes up to `bytes_max`, and returns how much that was. To be called once a turn, if anything happened.

@@ -101,6 +101,7 @@ void Http2Line::report() {
     found->second->news.run();
   }
   for (const api::CallResult& result : std::exchange(results_, {})) {
+    is_refused_ = is_refused_ || result.text.starts_with(too_many_connections);
     if (const auto found = exchanges_.extract(result.stream)) found.mapped()->end(error_of(result));
   }
 }
@@ -129,6 +130,7 @@ void Http2Line::on_drained() {
 
 void Http2Line::on_closed() {
   can_write_ = false;
+  for (const auto& [stream, exchange] : exchanges_) exchange->may_break = exchange->may_break || is_refused_;
   http2_.close(results_);
   report();
 }

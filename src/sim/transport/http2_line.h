@@ -50,6 +50,7 @@ class Http2Line final : private port::ConnectionUser {
   std::string out_;
   std::string fault_;
   bool can_write_ = true;
+  bool is_refused_ = false;  ///< The member has too many connections, and closes this one after some seconds.
   bool are_windows_shut_ = false;
 };
 
