@@ -29,10 +29,11 @@ Limits small_limits() {
 const raft::Mark snapshot_mark{LogIndex(9), Term(2), {{sending, receiving}, {}}};
 
 struct Exchange {
-  explicit Exchange(int keys, const Limits& limits_ = small_limits())
+  explicit Exchange(int keys, const Limits& limits_ = small_limits()) : Exchange(keys, limits_, limits_) {}
+  Exchange(int keys, const Limits& limits_, const Limits& receivers_limits)
       : limits(limits_),
         sender(sending, 1, Duration::seconds(1), limits, holds),
-        receiver(receiving, Incarnation(1), limits),
+        receiver(receiving, Incarnation(1), receivers_limits),
         now(Instant::from_nanoseconds(0)) {
     for (int key = 0; key < keys; ++key) {
       mvcc::Transaction transaction(applier.store());
@@ -168,6 +169,19 @@ TEST_CASE("while the receiver's engine is stalled, at most one window is read an
   }
   CHECK(sent <= exchange.limits.snapshot_window_bytes + exchange.largest_part);
   CHECK_FALSE(exchange.sender.has_more());
+}
+
+TEST_CASE("a receiver with a smaller window than its leader's gets all parts without waiting for another offer") {
+  Limits tiny = small_limits();
+  tiny.snapshot_window_bytes = 1;
+  Exchange exchange(300, small_limits(), tiny);
+  for (int round = 0; round < 1'000; ++round) {
+    for (int step = 0; step < 4; ++step) exchange.send();
+    exchange.receive();
+    exchange.send();
+    for (int step = 0; step < 4; ++step) exchange.receive();
+  }
+  CHECK(exchange.receiver.complete() == snapshot_mark);
 }
 
 TEST_CASE("a row that is larger than a part and a window is sent alone") {

@@ -31,7 +31,9 @@ void SnapshotReceiver::on_part(MemberId from, const SnapshotPart& part) {
   // A reply to a repeated part would make the leader repeat its window once more.
   if (part.number < transfer.received) return;
   // A part that is out of order or beyond the window is dropped. The reply tells the leader which parts are staged.
-  if (part.number > transfer.received || transfer.waiting_bytes > limits_.snapshot_window_bytes) {
+  if (part.number == transfer.received)
+    transfer.has_overflowed = transfer.waiting_bytes > limits_.snapshot_window_bytes;
+  if (part.number > transfer.received || transfer.has_overflowed) {
     owes_reply_ = true;
     return;
   }
@@ -54,13 +56,17 @@ void SnapshotReceiver::run(Effects& effects, std::vector<Envelope>& out) {
   if (!transfer_.has_value()) return;
   if (const Status<std::string> taken = take_some(effects); !taken) refuse(taken.error(), effects);
   if (!std::exchange(owes_reply_, false)) return;
-  const Transfer& transfer = *transfer_;
+  Transfer& transfer = *transfer_;
   out.push_back({self_, transfer.from,
                  raft::SnapshotReply{.term = transfer.offer.term,
                                      .image = transfer.offer.image,
                                      .wanted = transfer.refusal.empty(),
                                      .parts = transfer.staged,
                                      .incarnation = incarnation_}});
+  // A reply without progress makes the leader send the dropped parts again. Otherwise they would wait for its next
+  // offer.
+  if (transfer.staged == transfer.received && std::exchange(transfer.has_overflowed, false))
+    out.push_back(Envelope(out.back()));
 }
 
 Status<std::string> SnapshotReceiver::take_some(Effects& effects) {

@@ -76,9 +76,10 @@ class SnapshotReceiver {
     std::uint64_t staged = 0;    ///< Number of parts staged.
     std::uint64_t checksum = 0;
     std::uint64_t state_hash = 0;
-    bool has_last = false;     ///< The last part was processed.
-    bool is_finished = false;  ///< The image is complete and verified.
-    std::string refusal;       ///< Why the image was refused. Further parts of it are ignored.
+    bool has_overflowed = false;  ///< The next part was dropped, because the leader has a larger window.
+    bool has_last = false;        ///< The last part was processed.
+    bool is_finished = false;     ///< The image is complete and verified.
+    std::string refusal;          ///< Why the image was refused. Further parts of it are ignored.
   };
 
   Status<std::string> take_some(Effects& effects);
