@@ -304,10 +304,12 @@ MemberId Raft::transferee() const {
 
 void Raft::on_peer_unreachable(Instant now, MemberId peer, Output& out) {
   state_->now = now;
-  if (state_->role != Role::leader) {
-    if (peer != MemberId() && peer == state_->leader) forget_leader(*state_, out);
-    return;
-  }
+  if (state_->role != Role::leader && peer != MemberId() && peer == state_->leader) forget_leader(*state_, out);
+  on_entries_lost(peer);
+}
+
+void Raft::on_entries_lost(MemberId peer) {
+  if (state_->role != Role::leader) return;
   const auto found = state_->leading().peers.find(peer);
   if (found == state_->leading().peers.end()) return;
   Progress& progress = found->second.progress;

@@ -159,6 +159,8 @@ class Raft {
   /// The connection to `peer` was refused or reset. If `peer` is its leader, a follower forgets it, and asks for
   /// pre-votes after one to two heartbeat intervals. A leader assumes that the entries in flight to `peer` are lost.
   void on_peer_unreachable(Instant now, MemberId peer, Output& out);
+  /// The entries in flight to `peer` may be lost. A leader then probes it again.
+  void on_entries_lost(MemberId peer);
 
   /// A snapshot of the store at `index` is ready for a peer of snapshots_wanted. The entries after it are kept
   /// for that peer (limits.pinned_bytes_max). Returns whether the peer still needs the snapshot.

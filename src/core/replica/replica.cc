@@ -78,6 +78,8 @@ void Replica::step(const Input& input, Effects& effects) {
       [&](const PeerConnected& event) {
         parts_.changes.on_connected(event.peer, now);
         parts_.proposals.on_connected(now, event.peer);
+        // A late reply may have ended the probing while there was no connection.
+        state_.raft.on_entries_lost(event.peer);
       },
       [&](const PeerLost& event) { parts_.changes.on_disconnected(event.peer); },
       [&](const PeerUnreachable& event) {

@@ -59,6 +59,24 @@ TEST_CASE("an overloaded leader accepts revocations, also forwarded ones, if it 
   }
 }
 
+TEST_CASE("a follower that connects again gets the entries that it has missed within a few heartbeats") {
+  const Config config = testing::test_config();
+  Cluster cluster(3, config);
+  cluster.begin();
+  const std::uint64_t leader = cluster.leader();
+  const std::uint64_t follower = cluster.follower();
+  cluster.run(Duration::seconds(1));
+  cluster.loses = [follower](const Envelope& sent) { return sent.to == MemberId(follower); };
+  // A large entry may be on a slow link, so the leader would wait long for its acknowledgement.
+  cluster.ask(leader, 1, kv::Method::put, testing::put("k", std::string(200'000, 'v')));
+  REQUIRE(cluster.run_until([&] { return cluster.at(leader).has_answered(1); }));
+  cluster.loses = [](const Envelope&) { return false; };
+  cluster.post(leader, PeerConnected{MemberId(follower)});
+  const Revision revision = cluster.at(leader).replica.status().revision;
+  CHECK(cluster.run_until([&] { return cluster.at(follower).replica.status().revision == revision; },
+                          config.heartbeat_interval * 3));
+}
+
 TEST_CASE("a new leader counts the uncommitted entries of former leaders against its limit") {
   Config config = testing::test_config();
   config.limits.proposals_pending_max = 8;
