@@ -41,7 +41,6 @@ std::optional<std::uint64_t> majority_hash(const std::map<MemberId, std::uint64_
 }
 
 void StateHashes::report(MemberId from, LogIndex index, std::uint64_t hash) {
-  if (index < agreed_) return;
   points_[index].hashes[from] = hash;
   if (points_.size() > points_max) points_.erase(points_.begin());
   is_new_ = true;
@@ -57,13 +56,13 @@ std::vector<StateHashes::Suspect> StateHashes::judge(Instant now, const std::vec
     agreed_ = index;
     differ_since_.reset();
   }
-  // Points before the newest agreed one are no longer needed.
-  points_.erase(points_.begin(), points_.lower_bound(agreed_));
   bool is_undecided = false;
   for (auto& [index, point] : points_) {
     if (!differ(point.hashes)) continue;
     const Count votes = count(point.hashes, voters);
     const bool has_majority = votes.most >= quorum;
+    // A lagging member reports points before the agreed one. Only a majority can decide those.
+    if (!has_majority && index < agreed_) continue;
     const bool can_have_majority = votes.most + (voters.size() - votes.reported) >= quorum;
     if (!has_majority) is_undecided = true;
     if (!has_majority && !differ_since_.has_value()) differ_since_ = now;

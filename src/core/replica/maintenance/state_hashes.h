@@ -40,7 +40,7 @@ class StateHashes {
   /// `timeout`: how long to wait for missing reports that could still make a majority.
   explicit StateHashes(Duration timeout) : timeout_(timeout) {}
 
-  /// Bounds: only the newest 64 points are kept, and none before the last point on which a majority agreed.
+  /// Bounds: only the newest 64 points are kept.
   void report(MemberId from, LogIndex index, std::uint64_t hash);
   /// The members that the reports show to be corrupt. Each is returned once per point. Bounds: O(reports).
   std::vector<Suspect> judge(Instant now, const std::vector<MemberId>& voters);

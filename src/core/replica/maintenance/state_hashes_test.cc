@@ -44,11 +44,15 @@ TEST_CASE("a member that differs from the majority is reported at once, and once
   CHECK(hashes.wake_at() == Instant::never());
   report(hashes, 30, {8, 9, 8});
   CHECK(member_ids(hashes.judge(boot, members(3))) == "2");
-  // A late report for the newest agreed point is still judged. A report for an earlier point is ignored.
+  // A late report is still judged, also for an earlier point than the newest agreed one.
   report(hashes, 30, {0, 0, 0, 1});
   CHECK(member_ids(hashes.judge(boot, members(3))) == "4");
   report(hashes, 20, {0, 0, 0, 1});
+  CHECK(member_ids(hashes.judge(boot, members(3))) == "4");
+  // Without a majority, an earlier point makes no member a suspect.
+  report(hashes, 15, {1, 2, 3});
   CHECK(hashes.judge(boot, members(3)).empty());
+  CHECK(hashes.wake_at() == Instant::never());
 }
 
 TEST_CASE("without a majority all members that sent a hash are suspects") {
