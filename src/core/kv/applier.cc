@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/overloaded.h"
+#include "core/base/scheduler.h"
 #include "core/kv/auth_service.h"
 #include "core/kv/authorization.h"
 #include "core/kv/cost.h"
@@ -59,9 +60,11 @@ Result<Bytes> Applier::read(const Request& request, const Header& header, Instan
 }
 
 std::uint64_t Applier::listed_bytes(const Request& request) const {
-  // The tags and the lengths, and an id of ten bytes.
-  constexpr std::uint64_t lease_status_bytes = 13;
-  if (holds_alternative<LeaseLeasesRequest>(request.body())) return lessor_.size() * lease_status_bytes;
+  if (holds_alternative<LeaseLeasesRequest>(request.body())) {
+    // A lease takes 4 to 13 bytes, by the length of its id. A small answer must not wait, so its size must be exact.
+    if (lessor_.size() * 4 > small_answer_bytes) return lessor_.size() * 13;
+    return encode({}, LeaseLeasesResponse{.leases = lessor_.list()}).size();
+  }
   if (const auto* asked = get_if<AuthRequest>(&request.body())) return listed_auth_bytes(accounts_, *asked);
   const auto* asked = get_if<LeaseTimeToLiveRequest>(&request.body());
   if (asked == nullptr || !asked->keys || !lessor_.exists(LeaseId(asked->id))) return 0;

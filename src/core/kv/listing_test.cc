@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/prng.h"
+#include "core/base/scheduler.h"
 #include "core/kv/applier.h"
 #include "core/proto/rpc.pb.h"
 
@@ -193,6 +194,20 @@ TEST_CASE("a sort counts the memory of the records that it holds") {
   SortedValues sorted;
   REQUIRE(listing.measure(store, keys, sorted));
   CHECK(listing.held_bytes() >= 1'000 * sizeof(mvcc::Record));
+}
+
+TEST_CASE("a list of leases with short ids counts as small, so it needs no grant") {
+  Applier applier;
+  for (int id = 1; id <= 200; ++id) {
+    pb::LeaseGrantRequest grant;
+    grant.set_id(id);
+    grant.set_ttl(60);
+    REQUIRE(applier
+                .apply(encode_command(std::uint64_t{1} << 63, Method::lease_grant, grant.SerializeAsString()).view(),
+                       {}, {})
+                .reply.ok());
+  }
+  CHECK(applier.listed_bytes(decode(Method::lease_leases, {}, Limits()).value()) < small_answer_bytes);
 }
 
 TEST_CASE("a stream refuses sort orders and filters") {
