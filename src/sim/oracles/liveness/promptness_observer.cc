@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/encoder.h"
 #include "core/kv/command.h"
 #include "core/kv/cost.h"
 #include "core/kv/request.h"
@@ -28,6 +29,12 @@ bool may_have_long_response(kv::Method method) {
   using enum kv::Method;
   return method == range || method == range_stream || method == put || method == delete_range || method == txn ||
          method == hash_kv;
+}
+
+bool has_long_list(const lease::Lessor& lessor) {
+  std::uint64_t bytes = 0;
+  for (const LeaseId id : lessor.list()) bytes += 3 + varint_size(static_cast<std::uint64_t>(id.value()));
+  return bytes > small_answer_bytes;
 }
 
 bool has_comparison(const kv::TxnRequest& txn) {
@@ -175,7 +182,9 @@ void PromptnessObserver::see_reads() {
 void PromptnessObserver::see_waits_for_clients(const ReplicaStatus& status) {
   const bool is_short = !run_.calls.empty() && pressure_.is_short();
   for (const auto& [id, method] : run_.calls) {
-    const bool may_lack_room = may_have_long_response(method) && (is_short || pressure_.may_fill_connection(id));
+    const bool may_be_long = may_have_long_response(method) ||
+                             (method == kv::Method::lease_leases && has_long_list(subject_.replica().lessor()));
+    const bool may_lack_room = may_be_long && (is_short || pressure_.may_fill_connection(id));
     const bool may_be_pinned = method == kv::Method::compact && !store().is_compacted();
     if ((may_lack_room || may_be_pinned) && stop_timing(id))
       subject_.verdict.excuses(may_lack_room ? Excuse::no_room : Excuse::pinned_compaction);
