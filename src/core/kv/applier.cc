@@ -61,8 +61,11 @@ Result<Bytes> Applier::read(const Request& request, const Header& header, Instan
 
 std::uint64_t Applier::listed_bytes(const Request& request) const {
   if (holds_alternative<LeaseLeasesRequest>(request.body())) {
-    // A lease takes 4 to 13 bytes, by the length of its id. A small answer must not wait, so its size must be exact.
-    if (lessor_.size() * 4 > small_answer_bytes) return lessor_.size() * 13;
+    // The tags and the lengths, and an id of one to ten bytes.
+    constexpr std::uint64_t lease_bytes_min = 4;
+    constexpr std::uint64_t lease_bytes_max = 13;
+    if (lessor_.size() * lease_bytes_min > small_answer_bytes) return lessor_.size() * lease_bytes_max;
+    // The answer may be small. It then must not wait for room, so its size must be exact.
     return encode({}, LeaseLeasesResponse{.leases = lessor_.list()}).size();
   }
   if (const auto* asked = get_if<AuthRequest>(&request.body())) return listed_auth_bytes(accounts_, *asked);
