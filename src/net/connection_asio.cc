@@ -1,7 +1,6 @@
 #include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -66,6 +65,13 @@ std::size_t write_at_once(int socket, const Rope& bytes) {
   return static_cast<std::size_t>(std::max<ssize_t>(taken, 0));
 }
 
+/// POLLERR would not tell, because the first call that fails takes the error. A unix socket empties its queue instead.
+bool is_broken(int socket) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  return getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 && info.tcpi_state == TCP_CLOSE;
+}
+
 std::string address_of(const AnyStream::socket& socket) {
   error_code error;
   const AnyStream::endpoint remote = socket.remote_endpoint(error);
@@ -111,11 +117,9 @@ class ConnectionAsio::Stream final : public std::enable_shared_from_this<Stream>
   /// 0 if the socket is closed or broken. Source: tcp(7), unix(7).
   std::uint64_t queue_bytes(unsigned long queue) const {
     // While nothing reads, nothing else notices a reset. The system then drops the send queue, but keeps its size.
-    pollfd state{socket_, 0, 0};
-    if (queue == SIOCOUTQ && (has_ended_ || paused_) && ::poll(&state, 1, 0) > 0 && (state.revents & POLLERR) != 0)
-      return 0;
+    if (!is_open() || (queue == SIOCOUTQ && (has_ended_ || paused_) && is_broken(socket_))) return 0;
     int bytes = 0;
-    return is_open() && ::ioctl(socket_, queue, &bytes) == 0 ? static_cast<std::uint64_t>(bytes) : 0;
+    return ::ioctl(socket_, queue, &bytes) == 0 ? static_cast<std::uint64_t>(bytes) : 0;
   }
 
   /// A job's bytes do not count, because its thread may be changing them.

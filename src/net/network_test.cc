@@ -103,6 +103,21 @@ TEST_CASE_FIXTURE(Fixture, "after the peer has closed its side, the queue is rep
   CHECK(server.closed == 1);
 }
 
+TEST_CASE_FIXTURE(Fixture, "a reset empties the queue, also if a write has taken its error") {
+  listen();
+  connect();
+  run_until([&] { return server.connections == 1; });
+  port::Connection& connection = *server.connection;
+  for (int writes = 1; connection.unsent_bytes() < 100'000; ++writes) {
+    connection.write(std::string(10'000, 'x'));
+    run_until([&] { return server.drained == writes; });
+  }
+  client.close();
+  connection.write("late");
+  run_until([&] { return server.closed == 1; });
+  CHECK(connection.unsent_bytes() == 0);
+}
+
 TEST_CASE_FIXTURE(Fixture, "bytes go both ways, and on_drained follows a write") {
   listen();
   connect();

@@ -105,9 +105,9 @@ class Limited(unittest.TestCase):
         self.call("kv/deleterange", key=b64("last"))
         self.compact()
 
-    def store_bytes(self, server):
+    def used_bytes(self, server, use):
         page = HttpClient(self, server.endpoint).request("GET", "/accounting/cluster")[1]
-        return json.loads(page)["memory_bytes"]["store"]
+        return json.loads(page)["memory_bytes"][use]
 
     def calls(self, connections, count, path, message):
         """Returns whether all have succeeded."""
@@ -165,6 +165,8 @@ class Limited(unittest.TestCase):
         self.start_with_keys()
         self.all_at_once()
         wait_until(lambda: etcdctl(self.server.endpoint, "put", "a", "1")[0] == 0)
+        # Clients that have gone must give their memory back. The figure may lag by 2 MiB.
+        wait_until(lambda: self.used_bytes(self.server, "requests") < 3 << 20)
         self.fill(90, lambda: False)
         self.all_at_once()
         wait_until(lambda: etcdctl(self.server.endpoint, "get", "a")[0] == 0)
@@ -210,7 +212,7 @@ class Limited(unittest.TestCase):
 
     def test_a_limit_that_is_too_low_ends_in_a_message(self):
         self.server = self.enterContext(Server(METASTORE, ["--unsafe-no-fsync"]))
-        self.fill(90, lambda: self.store_bytes(self.server) > 36 << 20)
+        self.fill(90, lambda: self.used_bytes(self.server, "store") > 36 << 20)
         self.server.terminate()
         self.server.arguments.append("--memory-limit=32MiB")
         self.assertEqual(self.server.start(wait=False).process.wait(60), 1)
@@ -249,7 +251,7 @@ class Limited(unittest.TestCase):
     def test_long_keys_count_with_the_rounding_of_the_allocator(self):
         self.start()
         self.assertTrue(self.put_long_keys(range(100), 8200))
-        self.assertGreater(self.store_bytes(self.server), 100 * 10_240)
+        self.assertGreater(self.used_bytes(self.server, "store"), 100 * 10_240)
 
     def test_paused_http_watchers_wait_for_their_copies_of_an_event(self):
         self.start("--limits=client_stall_ms=200")
@@ -333,7 +335,7 @@ class Limited(unittest.TestCase):
 
     def test_a_snapshot_replaces_a_store_that_it_does_not_fit_beside(self):
         small = self.start_three("--snapshot-catchup-entries=100")
-        self.fill(90, lambda: self.store_bytes(small) > LIMIT * 0.33)
+        self.fill(90, lambda: self.used_bytes(small, "store") > LIMIT * 0.33)
         small.kill()
         self.assertEqual(load(self.server, "put", "requests=3000", "in_flight=16", "keys=1", "value=5000"), 0)
         small.start()
@@ -350,7 +352,7 @@ class Limited(unittest.TestCase):
         self.call("cluster/member/add", peerURLs=[learner.peer_url], isLearner=True)
         learner.start(wait=False)
         learner.wait_ready("/health?serializable=true")
-        self.fill(90, lambda: self.store_bytes(self.server) > LIMIT)
+        self.fill(90, lambda: self.used_bytes(self.server, "store") > LIMIT)
         wait_until(lambda: "memory is full" in learner.log())
         self.assertEqual(self.alarms(), [])
 
