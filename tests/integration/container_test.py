@@ -27,8 +27,9 @@ def lines_of(text, message):
 
 
 def thread_of(pid, name):
-    return next(int(path.parent.name) for path in Path(f"/proc/{pid}/task").glob("*/comm")
-                if path.read_text() == name + "\n")
+    """A thread names itself when it first runs, which may be after the member is ready."""
+    return wait_until(lambda: next((int(path.parent.name) for path in Path(f"/proc/{pid}/task").glob("*/comm")
+                                    if path.read_text() == name + "\n"), None))
 
 
 def crash(pid, number, thread="login"):
