@@ -274,8 +274,9 @@ compile_release() {  # COMMIT TARGET...
   if [[ ! -f $tree/build/build.ninja ]]; then
     mkdir -p "$tree"
     git archive "$1" | tar x -C "$tree"
-    # With -Og, g++ cannot inline the functions that xxHash asks it to.
+    # With -Og, g++ cannot inline the functions that xxHash asks it to. No Debian package has its C++ library.
     meson setup "$tree/build" "$tree" -Dpart=product -Doptimization=g -Dprefix=/usr \
+      -Dcpp_link_args='-static-libstdc++ -static-libgcc' \
       -Dcpp_args="['-w', '-DXXH_NO_INLINE_HINTS=1', '-ffile-prefix-map=$PWD/$tree/build/=']"
   fi
   compile "released/$1/build" "${@:2}"
