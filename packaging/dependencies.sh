@@ -131,13 +131,19 @@ want_prometheus() {
     say "dev: going on without Prometheus"
 }
 
+conda_install() {  # DIRECTORY PACKAGE
+  want_packages ca-certificates
+  # --quiet would hide the errors too.
+  micromamba create -y -p "$1" --override-channels -c conda-forge "$2" >&2
+}
+
 # For programs that Debian lacks. If one is not on the path, micromamba installs it from conda-forge into build/. It is
 # then on the path until the stage ends.
 want_program() {  # PROGRAM PACKAGE
   local prefix=$PWD/build/$1
   ! has "$1" || return 0
   PATH=$PATH:$prefix/bin
-  has "$1" || { has micromamba && micromamba create -qy -p "$prefix" --override-channels -c conda-forge "$2"; }
+  has "$1" || { has micromamba && conda_install "$prefix" "$2"; }
 }
 
 # Prints the path of the etcd to compare with: the newest release where there is a Go toolchain, else Debian's.

@@ -9,7 +9,7 @@ PATH=$toolchain/bin:$PATH
 install_tool() {  # DIRECTORY PACKAGE WHAT
   has micromamba || die "MetaStore needs $3. Put it on the path, or install micromamba, which can then fetch it"
   say "dev: installing $3 into build/toolchain"
-  micromamba create -qy -p "$toolchain/$1" --override-channels -c conda-forge "$2"
+  conda_install "$toolchain/$1" "$2" || die "cannot install $3"
   mkdir -p "$toolchain/bin"
 }
 

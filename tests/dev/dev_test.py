@@ -111,6 +111,13 @@ class Dev(unittest.TestCase):
         self.assertRegex(self.dev("build", GCC="12")[2][0], "^micromamba create .*gxx.*>=16$")
         self.assertNotIn("micromamba", str(self.dev("build", GCC="12")[2]))
 
+    def test_micromamba_gets_certificates_and_its_failure_is_named(self):
+        self.stand_in("bin/micromamba", LOGGED + "exit 1\n")
+        status, output, calls = self.dev("build", GCC="12", MISSING="ca-certificates")
+        self.assertEqual(status, 1)
+        self.assertRegex(calls[-2], "^apt-get install .* ca-certificates$")
+        self.assertIn("cannot install GCC 16", output)
+
     def test_without_root_and_sudo_the_line_is_printed(self):
         status, output, calls = self.dev("fix", as_nobody=True, MISSING="clang-format-22")
         self.assertEqual((status, calls), (1, []))
