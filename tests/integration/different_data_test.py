@@ -5,6 +5,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
+from tests.integration.doctor_test import checks, examine
 from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import Cluster, Server, etcdctl, eventually, ids
 from tests.leftovers import temporary_directory
@@ -61,6 +62,7 @@ class DifferentData(unittest.TestCase):
         self.assertEqual("key\nnew\n", etcdctl(everywhere, "get", "key")[1])
         self.assertEqual((0, ""), etcdctl(sound[0].endpoint, "alarm", "list")[:2])
         self.assertIn(self.cluster.leader(), sound)
+        self.assertIn("data", checks(examine(everywhere)))
 
         saved = self.folder / "saved"
         refused = subprocess.run([METASTORE, "snapshot", "save", saved, f"--endpoints={outvoted.endpoint}"],

@@ -59,10 +59,16 @@ class Doctor(unittest.TestCase):
         second.kill()
         third.kill()
         wait_until(lambda: checks(examine(first.endpoint)) == ["leader", "peers", "peers"])
-        status, out, _ = run(f"--endpoints={first.endpoint}")
+        status, out, _ = run(f"--endpoints={first.endpoint},{second.endpoint}")
         self.assertEqual(status, 1)
         for member in second, third:
-            self.assertIn(f"NOT CHECKED  http://{member.endpoint}", out)
+            self.assertEqual(out.count(f"NOT CHECKED  http://{member.endpoint}:"), 1, out)
+
+    def test_a_failing_archive_and_a_leftover_flag_are_named(self):
+        # The member's log is a file, so it cannot hold an archive.
+        member = self.enterContext(Server(METASTORE, [QUOTA, "--archive-dir=log", "--force-new-cluster"]))
+        wait_until(lambda: "the archive fails" in member.log(), describe=member.log)
+        self.assertEqual(checks(examine(member.endpoint)), ["archive", "force_new_cluster"])
 
     def test_only_root_may_look_and_sees_no_secret(self):
         member = self.enterContext(Server(METASTORE, [QUOTA, "--bcrypt-cost=4", "--initial-cluster-token=hidden"]))

@@ -12,6 +12,7 @@ import types
 import unittest
 from pathlib import Path
 
+from tests.integration.doctor_test import checks, examine
 from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Cluster, Server, etcd_programs, etcdctl, free_ports, ids, small_disk
 from tests.integration.switchboard import Switchboard
@@ -221,6 +222,7 @@ class Save(unittest.TestCase):
                     http = HttpClient(self, member.endpoint)
                     self.assertEqual(http.call("kv/range", key=b64("k"))["kvs"][0]["value"], b64(value))
                     self.assertIn(b"\nmetastore_scrub_failed 1\n", http.request("GET", "/metrics")[1])
+                self.assertIn("scrub", checks(examine(sound.endpoint)))
 
     def test_a_page_that_hides_a_row_fails_a_backup_and_a_defragmentation(self):
         with Server(METASTORE, ["--limits=upkeep_slice_bytes=1000"]) as member:

@@ -48,6 +48,10 @@ void write_setup(const AccountingSources& sources, JsonText& json) {
   });
   json.flag("has_memory_limit", setup.has_memory_limit).flag("has_own_token", setup.has_own_token);
   json.flag("has_archive", parts.archiver != nullptr).flag("is_durable", setup.is_durable);
+  json.flag("forces_new_cluster", setup.forces_new_cluster).flag("data_differs", replica.differs());
+  json.flag("has_scrub_failed", parts.scrub != nullptr && parts.scrub->finding());
+  const archive::Figures archive = parts.archiver != nullptr ? parts.archiver->figures() : archive::Figures();
+  json.flag("is_archive_failing", archive.is_failing || archive.is_name_in_use);
   json.number("store_memory_bytes", replica.memory().kept());
   json.number("store_memory_limit_bytes", replica.memory().kept_max());
   json.number("history_bytes", mvcc::sums_below(replica.store().index(), "").history_bytes);

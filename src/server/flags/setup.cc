@@ -54,7 +54,8 @@ Setup setup_of(const Flags& flags, const Configuration& configuration, bool has_
               .ports = {},
               .has_memory_limit = has_cgroup_limit || !configuration.member.follows_cgroup,
               .has_own_token = flags.initial_cluster_token != Flags().initial_cluster_token,
-              .is_durable = configuration.keeps_state && configuration.syncs};
+              .is_durable = configuration.keeps_state && configuration.syncs,
+              .forces_new_cluster = flags.force_new_cluster};
   const auto add = [&](std::string_view use, const std::vector<Url>& urls, const TlsPlan& tls) {
     for (const Url& url : urls)
       setup.ports.push_back({use, url, url.is_encrypted() && tls.settings.demands_certificate});

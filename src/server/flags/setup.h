@@ -27,6 +27,7 @@ struct Setup {
   bool has_memory_limit = false;  ///< By the flag or by a cgroup.
   bool has_own_token = false;
   bool is_durable = true;
+  bool forces_new_cluster = false;
 };
 
 Setup setup_of(const Flags& flags, const Configuration& configuration, bool has_cgroup_limit);

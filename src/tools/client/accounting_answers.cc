@@ -1,5 +1,6 @@
 #include "tools/client/accounting_answers.h"
 
+#include <algorithm>
 #include <set>
 
 #include "core/base/integer.h"
@@ -71,7 +72,9 @@ std::vector<std::string> other_members(const std::vector<EndpointAnswer>& answer
   for (const Json& page : pages) {
     for (const Json& member : member_of(cluster_of(page), "members")) {
       const Json& own = member_of(member, "client_urls");
-      if (known.insert(text_of(member, "id")).second && !own.empty()) urls.push_back(text_of(own.front()));
+      if (!known.insert(text_of(member, "id")).second || own.empty()) continue;
+      const std::string url = text_of(own.front());
+      if (!std::ranges::contains(answers, url, &EndpointAnswer::endpoint)) urls.push_back(url);
     }
   }
   return urls;

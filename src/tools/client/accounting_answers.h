@@ -21,7 +21,7 @@ struct EndpointAnswer {
 
 /// Why the answer is not a page of the accounting. Empty if it is one.
 std::string failure_of(const EndpointAnswer& answer);
-/// A client URL of each member that is in a page and has not answered, if it has any.
+/// A client URL of each member that is in a page and has not answered, unless that URL was asked.
 std::vector<std::string> other_members(const std::vector<EndpointAnswer>& answers);
 
 /// Deeper levels than those of any page are dropped.

@@ -18,6 +18,7 @@ class MemberChecks {
 
   void run() {
     check_service();
+    check_data();
     for (const Json& port : member_of(page_, "ports")) check_port(port);
     for (const Json& certificate : member_of(page_, "certificates")) check_certificate(certificate);
     check_room();
@@ -46,6 +47,25 @@ class MemberChecks {
       problem("peers", "no connection to " + name_of(page_, text_of(member, "id")),
               "The cluster serves only while a majority of its voters reach each other.",
               "Start that member, repair the network or its peer URL, or remove it.");
+    }
+  }
+
+  void check_data() {
+    if (member_of(page_, "data_differs") == true) {
+      problem("data", "the data differs from that of the peers", "The member serves no keys.",
+              "Follow the runbook \"Members have different data\".");
+    }
+    if (member_of(page_, "has_scrub_failed") == true) {
+      problem("scrub", "the scrub has found damage", "The member may not be able to start again.",
+              "Do not restart it. Save a backup, and replace the member.");
+    }
+    if (member_of(page_, "is_archive_failing") == true) {
+      problem("archive", "the archive cannot be written", "It lacks the newest writes.",
+              "Fix the error that the member logs, or give each cluster its own --archive-dir.");
+    }
+    if (member_of(page_, "forces_new_cluster") == true) {
+      problem("force_new_cluster", "--force-new-cluster is set", "Each restart removes all other members.",
+              "Remove the flag, and restart the member.");
     }
     if (member_of(page_, "is_durable") == false) {
       problem("durability", "writes are not synced to a disk", "A crash can lose acknowledged writes.",
