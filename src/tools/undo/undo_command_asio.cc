@@ -342,6 +342,9 @@ class Undo {
   }
 
   Step find_warnings() {
+    if (source_.revision > now_)
+      warnings_.push_back({"The store has not reached the restore point, so " + source_.name +
+                           " is of another cluster, or the store was restored from an older backup."});
     for (Warning& warning : losses(plan_, wishes_, changes_, {source_.revision.next(), until()}))
       warnings_.push_back(std::move(warning));
     const auto is_read_again = [](const Difference& one) {

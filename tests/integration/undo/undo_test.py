@@ -254,6 +254,14 @@ class Undo(unittest.TestCase):
         self.assertEqual(self.state(), before)
         self.assertRegex(self.undo(*flags, "--ignore-unknown-deletions"), "(?s)come back too.*Wrote 100 of 100 keys")
 
+    def test_the_preview_warns_of_a_snapshot_that_is_ahead_of_the_store(self):
+        self.start()
+        self.put("app/a")
+        flags = ["--prefix=app/", f"--from-snapshot={self.snapshot()}"]
+        self.assertNotIn("another cluster", self.undo(*flags))
+        self.start()
+        self.assertIn("another cluster", self.undo(*flags))
+
     def test_unknown_deletions_do_not_stop_an_undo_that_revives_nothing(self):
         self.start()
         self.put("app/a", "before")
