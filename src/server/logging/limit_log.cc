@@ -31,7 +31,8 @@ void LimitLog::log(const std::vector<LogLine>& lines) {
     std::vector<LogField>& fields = passed.emplace_back(line).fields;
     // The memory limit may have changed since the start.
     if (limit != nullptr && limit != &Limits::memory_bytes_max) fields.push_back({"value", limits_.*limit});
-    if (limit != nullptr) fields.push_back({"raise-with", flag_of(limit) + "=N"});
+    const char* const also = limit == &Limits::connections_max ? ", within ulimit -n" : "";
+    if (limit != nullptr) fields.push_back({"raise-with", flag_of(limit) + "=N" + also});
     fields.push_back({"times", count.total});
   }
   if (!passed.empty()) log_.log(passed);

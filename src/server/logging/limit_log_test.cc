@@ -29,6 +29,9 @@ TEST_CASE("every refusal is counted, and a few are logged with the flag that rai
                                                           {"value", std::uint64_t{3}},
                                                           {"raise-with", std::string("--limits=backups_max=N")},
                                                           {"times", std::uint64_t{101}}});
+  log.log({limit_line(&Limits::connections_max)});
+  CHECK(sink.lines.back().fields[2] ==
+        LogField{"raise-with", std::string("--limits=connections_max=N, within ulimit -n")});
 }
 
 TEST_CASE("a small machine lowers defaults, and --limits overrides them") {
