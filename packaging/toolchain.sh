@@ -20,7 +20,7 @@ install_gcc() {  # MACHINE VERSION [PREFIX]
   # This file would write the path of build/toolchain into each program.
   rm -f "$toolchain/$1"/lib/gcc/*/*/specs
   printf '#!/bin/sh\nexec "%s" --sysroot=/ "$@" %s\n' "$programs-g++" \
-    "-idirafter =/usr/include/$debian -B/usr/lib/$debian -Wl,-rpath-link,=/usr/lib/$debian" >"$toolchain/bin/${3:-}g++"
+    "-idirafter =/usr/include/$debian -B/usr/lib/$debian" >"$toolchain/bin/${3:-}g++"
   chmod +x "$toolchain/bin/${3:-}g++"
   ln -sf "$programs-gcc-ar" "$toolchain/bin/${3:-}gcc-ar"
 }
