@@ -116,7 +116,8 @@ class Arm64(unittest.TestCase):
         directory = self.enterContext(temporary_directory(dir=ARM64_BUILD))
         # With -p, qemu ends a mapping at the file's end, and LMDB's file grows into its mapping. So only sysconf()
         # is replaced here, in the program with shared libraries.
-        subprocess.run(["aarch64-linux-gnu-gcc", "-shared", f"-DPAGE_BYTES={page_bytes}", "-xc", "-", "-o", "pages.so"],
+        subprocess.run(["aarch64-linux-gnu-g++", f"--sysroot={ARM64_LIBRARIES}", "-shared", "-fPIC", "-nostdlib",
+                        f"-DPAGE_BYTES={page_bytes}", "-xc", "-", "-o", "pages.so"],
                        input=SYSCONF, text=True, cwd=directory, check=True)
         paged = arm64("-L", ARM64_LIBRARIES, "-E", f"LD_PRELOAD={directory}/pages.so", folder=ARM64_BUILD / "src")
         # With so small a cache, values are read from the engine.
