@@ -274,7 +274,8 @@ compile_release() {  # COMMIT TARGET...
   if [[ ! -f $tree/build/build.ninja ]]; then
     mkdir -p "$tree"
     git archive "$1" | tar x -C "$tree"
-    # With -Og, g++ cannot inline the functions that xxHash asks it to. No Debian package has its C++ library.
+    # With -Og, g++ cannot inline the functions that xxHash asks it to.
+    # GCC 16's C++ library is linked statically, because no Debian package provides it.
     meson setup "$tree/build" "$tree" -Dpart=product -Doptimization=g -Dprefix=/usr \
       -Dcpp_link_args='-static-libstdc++ -static-libgcc' \
       -Dcpp_args="['-w', '-DXXH_NO_INLINE_HINTS=1', '-ffile-prefix-map=$PWD/$tree/build/=']"

@@ -65,7 +65,8 @@ std::size_t write_at_once(int socket, const Rope& bytes) {
   return static_cast<std::size_t>(std::max<ssize_t>(taken, 0));
 }
 
-/// POLLERR would not tell, because the first call that fails takes the error. A unix socket empties its queue instead.
+/// Whether a TCP connection is over, as after a reset. POLLERR is not enough, because a failed send clears it.
+/// False for a unix socket, whose queue empties when its peer goes.
 bool is_broken(int socket) {
   tcp_info info{};
   socklen_t size = sizeof info;
