@@ -4,10 +4,10 @@
 
 verify_stages=(format lint_shell lint_python build_gcc tidy unit)
 test_stages=("${verify_stages[@]}" seeds integration)
-# These tests of real members mostly wait, so the longest build runs beside them.
-waiting_stages=(slow chart ecosystem console crash)
-deep_stages=(build_all build_asan "${waiting_stages[@]}" clang_tidy unit_asan fuzz equal_hashes seeds_asan build_tsan
-  threads fresh_seeds long_runs mutants production_bug models upgrade)
+# These need no sanitizer. The builds with sanitizers run beside them, on the cores that they leave idle.
+plain_stages=(slow chart ecosystem console crash mutants upgrade long_runs models fresh_seeds clang_tidy)
+deep_stages=(build_all build_sanitized "${plain_stages[@]}" unit_asan fuzz equal_hashes seeds_asan threads
+  production_bug)
 systems_stages=(debian_13 newest_toolchain build_arm64 unit_arm64 beside_amd64 image guest kubelet cluster)
 
 # With CI=true, any other skip is a failure. Each pattern matches the end of a line `SKIPPED NAME: REASON`.
@@ -91,8 +91,8 @@ run_stages() {  # STAGE...: each has a function stage_NAME
   mkdir -p build/log
   : >"$results"
   for name in "$@"; do
-    is_among "$name" "${waiting_stages[@]}" || wait
-    if [[ $name == build_asan ]]; then
+    is_among "$name" "${plain_stages[@]}" || wait
+    if [[ $name == build_sanitized ]]; then
       (renice -n 19 -p $BASHPID >/dev/null && stage "$name") &
     else
       stage "$name"
@@ -199,7 +199,7 @@ stage_clang_tidy() {
 stage_tidy() { tests_in gcc tidy; }
 # With the limit of a login shell, a leak of file descriptors fails on every machine.
 stage_unit() { ulimit -Sn 1024 && tests_in gcc unit; }
-stage_build_asan() { build asan; }
+stage_build_sanitized() { build asan; build tsan; }
 stage_unit_asan() { tests_in asan unit; }
 stage_fuzz() { require clang++-22; check fuzzing command_fuzz 10; }
 # Another compiler and another level of optimisation at once.
@@ -210,7 +210,6 @@ stage_equal_hashes() {
   hashes build/asan "$fixed_seeds" build/log/hashes_elsewhere
   check 'equal hashes from two compilers' diff build/log/hashes build/log/hashes_elsewhere
 }
-stage_build_tsan() { build tsan; }
 stage_threads() { tests_in tsan threads; }
 
 # It follows from what the product does in the fixed seeds. So a change of behaviour gets new seeds, and a comment or a
