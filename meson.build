@@ -1,5 +1,5 @@
 project('metastore', 'cpp',
-  version: '0.10.0',
+  version: '0.11.0',
   meson_version: '>=1.0.0',
   # Several sources at once are compiled in a fifth of the time that they take one by one: most of it goes into headers.
   default_options: ['warning_level=3', 'optimization=2', 'debug=true', 'b_ndebug=false', 'unity=on', 'unity_size=32',

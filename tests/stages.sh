@@ -30,7 +30,7 @@ seeds_sanitized=8
 seeds_fresh=300
 seeds_of_three=30
 # Members and packages of this release must work beside those of this tree.
-previous_release=a88646c previous_version=0.9.0
+previous_release=208c840 previous_version=0.10.0
 simulator=src/sim/metastore-sim
 # A higher JOBS starts more compilers, but no more tests. Beyond four, the longest test decides the time of a suite.
 test_jobs=$(smaller "$(smaller "$JOBS" 4)" "$(usable_jobs /)")

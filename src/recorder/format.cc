@@ -52,7 +52,7 @@ std::string build_text(std::string_view id) {
   constexpr std::pair<std::string_view, std::string_view> releases[] = {
       {"0092fb013fb518ad", "7a16fd9"}, {"2d61de7b51822c85", "f565f3b"}, {"1f5a13a873c39020", "5bf2ccc"},
       {"e95393f5538cb2ba", "1067928"}, {"9bddacfe42feb6fc", "cc935b4"}, {"80b6c854d054cb8e", "98d261a"},
-      {"56426488b7089bbe", "f73b91f"}, {"a9b59d8367ccebd0", "a88646c"}};
+      {"56426488b7089bbe", "f73b91f"}, {"a9b59d8367ccebd0", "a88646c"}, {"647b587c631d49e7", "208c840"}};
   std::string text = "the build ";
   for (const char letter : id.substr(0, 64)) text += letter >= ' ' && letter <= '~' ? letter : '?';
   for (const auto& [build, release] : releases) {

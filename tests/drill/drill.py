@@ -42,7 +42,7 @@ def parse_arguments() -> tuple[argparse.Namespace, list[Procedure]]:
     parser = argparse.ArgumentParser(description=__doc__, allow_abbrev=False)
     parser.add_argument("metastore", type=program)
     parser.add_argument("--etcd", type=program, help="also run the procedures on this etcd")
-    parser.add_argument("--release", type=program, help="MetaStore 0.9. Without it, there is no upgrade")
+    parser.add_argument("--release", type=program, help="MetaStore 0.10. Without it, there is no upgrade")
     parser.add_argument("--only", action="append", metavar="WORD", help="only procedures with this word in their name")
     parser.add_argument("--runs", type=int, default=1, help="show the medians of so many runs")
     parser.add_argument("--seed", type=int, help="draws the order of procedures and of members")

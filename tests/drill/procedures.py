@@ -190,7 +190,7 @@ class Procedure:
 
 
 PROCEDURES = [
-    Procedure("rolling upgrade from 0.9", rolling_upgrade, begins_with_release=True),
+    Procedure("rolling upgrade from 0.10", rolling_upgrade, begins_with_release=True),
     Procedure("turning on peer TLS", turn_on_peer_tls, begins_without_peer_tls=True),
     Procedure("rolling restart", rolling_restart),
     Procedure("return over a slow link", return_after_absence),

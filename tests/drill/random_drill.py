@@ -119,7 +119,7 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev drill --random", description=__doc__, allow_abbrev=False)
     parser.add_argument("metastore", type=program, help=argparse.SUPPRESS)
     parser.add_argument("--on", action="append", choices=("MetaStore", "etcd"), help="may be given twice")
-    parser.add_argument("--release", type=program, help="MetaStore 0.9. Without it, no cluster is mixed")
+    parser.add_argument("--release", type=program, help="MetaStore 0.10. Without it, no cluster is mixed")
     parser.add_argument("--seed", type=int, default=random.randrange(10**9), help="of the first schedule")
     parser.add_argument("--runs", type=int, default=1, help="the number of schedules")
     parser.add_argument("--seconds", type=int, default=180, help="the length of a schedule")
@@ -146,7 +146,7 @@ def run_schedule(settings: argparse.Namespace, schedule: Schedule, server: str, 
     etcd, is_etcd = etcd_programs(GO[-1])[0], server == "etcd"
     release = settings.release if schedule.is_mixed and not is_etcd else None
     setup = Setup(etcd if is_etcd else settings.metastore, is_etcd, release, random.Random(schedule.seed))
-    print(f"--seed={schedule.seed} on {server}: {schedule.members} members{', one of 0.9' if release else ''}\n  "
+    print(f"--seed={schedule.seed} on {server}: {schedule.members} members{', one of 0.10' if release else ''}\n  "
           + "; ".join(f"{library}: {route}" for library, route in schedule.routes.items()), flush=True)
     with temporary_directory(prefix="metastore-drill-") as directory:
         if settings.keep:

@@ -114,7 +114,7 @@ test('leader kills', python_test, args: files('leader_kills_test.py'), kwargs: q
 # namespace, or else runs first and alone.
 has_namespaces = run_command('sh', '-c', 'unshare --net --mount true', check: false).returncode() == 0
 foreach release : ['655dd7b', '7a16fd9', 'f565f3b', '5bf2ccc', '1067928', 'cc935b4', '98d261a', 'f73b91f',
-    'a88646c']
+    'a88646c', '208c840']
   test('released data, ' + release, python_test, args: [files('released_test.py'), '--release', release], kwargs: quick,
     is_parallel: has_namespaces, priority: 2, depends: [metastore, metastore_sim])
 endforeach

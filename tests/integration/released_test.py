@@ -26,7 +26,8 @@ RELEASE = os.path.basename(ARCHIVE).split(".")[0]
 # The compacted revision and the HashKV of `clean`.
 COMPACTED, HASH = {"655dd7b": (5, 4026401376), "7a16fd9": (5, 353445933), "f565f3b": (5, 1243731768),
                    "5bf2ccc": (5, 121377596), "1067928": (5, 3545025425), "cc935b4": (5, 878789913),
-                   "98d261a": (5, 388636939), "f73b91f": (5, 2273167908), "a88646c": (5, 1147949836)}[RELEASE]
+                   "98d261a": (5, 388636939), "f73b91f": (5, 2273167908), "a88646c": (5, 1147949836),
+                   "208c840": (5, 1306849074)}[RELEASE]
 # The members know each other by these ports.
 PEER_PORTS = {"m1": 41380, "m2": 42380, "m3": 43380}
 

@@ -532,8 +532,8 @@ class Chart(unittest.TestCase):
         self.check_whole(3)
 
     def released_chart(self):
-        if self.attempt("git", "-C", ROOT, "archive", "-o", self.folder / "chart.tar", "a88646c:packaging/helm")[0]:
-            self.skipTest("this clone does not have the commit a88646c")
+        if self.attempt("git", "-C", ROOT, "archive", "-o", self.folder / "chart.tar", "208c840:packaging/helm")[0]:
+            self.skipTest("this clone does not have the commit 208c840")
         self.output("tar", "xf", "chart.tar")
         return self.folder / "metastore"
 

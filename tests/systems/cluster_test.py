@@ -46,7 +46,7 @@ def setUpModule():
     run("go", "-C", Path(ROOT, "tests/bench/etcd"), "build", "-o", f"{WORK}/leases", GUEST.parent / "leases.go")
     unittest.addModuleCleanup(run, GUEST / "cluster", "down")
     run(GUEST / "cluster", "up", METASTORE)
-    for tag, server in ("test", METASTORE), ("0.9", os.path.abspath(OLDER)):
+    for tag, server in ("test", METASTORE), ("0.10", os.path.abspath(OLDER)):
         run(GUEST / "cluster", "add_image", tag, server)
     run(GUEST / "vm", "put", "leases", "ca.pem", "user.pem", "user.key")
 
@@ -172,9 +172,9 @@ class Chart(unittest.TestCase):
 
     def test_the_chart_of_0_9_upgrades(self):
         self.begin("upgraded")
-        run("git", "-C", ROOT, "archive", "-o", f"{WORK}/chart.tar", "a88646c:packaging/helm")
+        run("git", "-C", ROOT, "archive", "-o", f"{WORK}/chart.tar", "208c840:packaging/helm")
         run("tar", "xf", "chart.tar")
-        self.helm("image.tag=0.9", "./metastore")
+        self.helm("image.tag=0.10", "./metastore")
         self.await_pods()
         self.etcdctl("put key kept")
         before = self.voters()

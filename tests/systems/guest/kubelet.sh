@@ -9,7 +9,7 @@ is_ready() {  # IMAGE [RESTARTS]
     grep -x "localhost/$1:[^ ]* true ${2:-[0-9]*}"
 }
 
-with_our_image() { sed 's|REGISTRY/metastore/etcd:0.10.0|localhost/metastore-etcd:test|'; }
+with_our_image() { sed 's|REGISTRY/metastore/etcd:0.11.0|localhost/metastore-etcd:test|'; }
 
 test_the_kubelet_starts() {
   local image

@@ -115,7 +115,7 @@ test_the_archive_is_on_its_own_disk() {
   time=$(etcdctl get greeting -w json | jq .header.revision) follow operating/backup 'Restore a point in time'
 }
 
-test_a_new_installation_is_upgraded_and_goes_back() { moves_through 0.9.0 1; }
+test_a_new_installation_is_upgraded_and_goes_back() { moves_through 0.10.0 1; }
 
 test_the_service_outlasts_a_taken_port() {
   systemctl stop metastore
@@ -170,8 +170,8 @@ test_disks_below_the_private_directory_stay_in_place() {
   add_disk /dev/vdb /var/lib/private/metastore
   add_disk /dev/vdc /var/lib/private/metastore-archive
   set_up METASTORE_ARCHIVE_DIR=$archive
-  package 0.9.0
-  moves_through 1 2 0.9.0 1
+  package 0.10.0
+  moves_through 1 2 0.10.0 1
   mountpoint $data/
   mountpoint $archive/
   (($(id -u metastore) < 1000))
@@ -195,7 +195,7 @@ test_a_purge_keeps_the_data() {
 test_an_upgrade_starts_no_member_while_its_disk_is_missing() {
   reset
   add_disk /dev/vdb /var/lib/private/metastore
-  package 0.9.0
+  package 0.10.0
   put hello
   systemctl stop metastore
   unplug vdb
@@ -223,9 +223,9 @@ test_an_archive_that_the_administrator_made_stays_writable() {
   touch $archive/notes
   drop_in ReadWritePaths=$archive
   set_up METASTORE_ARCHIVE_DIR=$archive
-  package 0.9.0
+  package 0.10.0
   archives first
-  moves_through 1 0.9.0
+  moves_through 1 0.10.0
   [[ -O $archive/notes ]]
 }
 
@@ -235,7 +235,7 @@ test_a_drop_in_with_a_state_directory_moves_no_disk() {
   ln -s private/metastore $data
   drop_in 'StateDirectory=metastore metastore-wal'
   set_up METASTORE_ARCHIVE_DIR=$archive ETCD_WAL_DIR=/var/lib/metastore-wal
-  package 0.9.0
+  package 0.10.0
   moves_through 1
 }
 
@@ -271,7 +271,7 @@ test_the_package_leaves_a_real_etcd_alone() {
 test_an_upgrade_restarts_a_migrated_member() {
   local version
   systemctl stop etcd
-  package 0.9.0
+  package 0.10.0
   systemctl start etcd
   for version in 1 2; do
     package $version
@@ -288,7 +288,7 @@ test_an_upgrade_restarts_a_migrated_member() {
 test_after_a_reboot_the_migrated_member_serves_and_survives_a_downgrade() {
   holds hello
   is metastore inactive
-  package 0.9.0
+  package 0.10.0
   is etcd active
   package 1
   runs etcd metastore

@@ -36,11 +36,11 @@ TEST_CASE("the log of a new cluster begins with one configuration change per mem
 }
 
 TEST_CASE("a member knows the commands of the previous release, and newer ones only if it has said so") {
-  for (const std::string& version : {std::string(), std::string("3.0.0+commands.3"), std::string("3.7.1+commands.6")}) {
+  for (const std::string& version : {std::string(), std::string("3.0.0+commands.3"), std::string("3.7.1+commands.7")}) {
     CHECK(knows({.version = version}, CommandLevel::previous_release));
     CHECK(!knows({.version = version}, CommandLevel::newest));
   }
-  CHECK(published_version().ends_with("+commands.7"));
+  CHECK(published_version().ends_with("+commands.8"));
   CHECK(knows({.version = published_version()}, CommandLevel::newest));
 }
 
