@@ -6,7 +6,7 @@ storage_lib = static_library('storage',
   include_directories: root_inc, dependencies: replica_dep)
 storage_dep = declare_dependency(link_with: storage_lib, include_directories: root_inc, dependencies: replica_dep)
 storage_posix_lib = static_library('storage_posix', 'posix/file_posix.cc', 'posix/files_posix.cc',
-  'posix/shrinker_posix.cc', include_directories: root_inc)
+  'posix/path_slips_posix.cc', 'posix/shrinker_posix.cc', include_directories: root_inc)
 storage_posix_dep = declare_dependency(link_with: storage_posix_lib, dependencies: storage_dep)
 lmdb_dep = dependency('lmdb').as_system()
 storage_lmdb_lib = static_library('storage_lmdb',

@@ -16,6 +16,7 @@
 
 #include "core/base/assert.h"
 #include "storage/posix/file_posix.h"
+#include "storage/posix/path_slips_posix.h"
 #include "storage/wal_segment.h"
 
 namespace metastore::storage {
@@ -31,6 +32,7 @@ constexpr const char* lock_name = "lock";
 
 /// Creates `directory` and its parents. Each is made durable in its own parent.
 StorageStatus make_directories(const std::string& directory) {
+  if (const StorageStatus status = check_new_directory(directory); !status) return status;
   for (std::size_t end = directory.find('/', 1);; end = directory.find('/', end + 1)) {
     const std::string path = directory.substr(0, end);
     if (::mkdir(path.c_str(), 0700) == 0) {

@@ -29,6 +29,22 @@ TEST_CASE("the log segments of a whole trace may wait to be freed, unless room o
   CHECK(Shrinker::waiting_files_max(gibibyte, 524'288) == 0);
 }
 
+TEST_CASE("a path with a slip of the shell is not created, but may exist") {
+  const TempDirectory top;
+  for (const std::string slip : {"\"/volume\"", "'/volume'", "volume\"/", "new/\"name\"/data", "~/volume",
+                                 "${STATE}/volume", "$HOME/volume", "a-$(POD)", "volume # on the SSD", "volume\r"}) {
+    const std::string path = top.path() + "/" + slip;
+    const auto refused = PosixFiles::open_exclusively(path);
+    REQUIRE(!refused);
+    CHECK(refused.error().cause.starts_with("will not create"));
+    CHECK(!refused.error().message().contains('\r'));
+    CHECK(PosixFiles::open_existing(top.path()).value()->list("").value().empty());
+  }
+  REQUIRE(::mkdir((top.path() + "/~ #\"").c_str(), 0700) == 0);
+  for (const char* name : {"~ #\"", "~ #\"/data", "ann's data", "a~1", "a#1", "cost$"})
+    CHECK(PosixFiles::open_exclusively(top.path() + "/" + name).ok());
+}
+
 TEST_CASE("a large file is cut only when it has no name and no other reader") {
   TempDirectory directory;
   const std::string path = directory.path() + "/large";

@@ -30,6 +30,7 @@
 #include "server/takeover/takeover_checks_posix.h"
 #include "storage/lmdb/engine_lmdb.h"
 #include "storage/posix/files_posix.h"
+#include "storage/posix/path_slips_posix.h"
 #include "storage/recovery.h"
 #include "tools/backup/as_owner_posix.h"
 #include "tools/backup/running_member_asio.h"
@@ -58,6 +59,7 @@ StorageResult<std::unique_ptr<port::File>> open_source(const std::string& path) 
 /// may have left its promise.
 StorageStatus check_empty(const server::Configuration& member) {
   for (const auto& [flag, directory] : {std::pair("data-dir", member.data_dir), std::pair("wal-dir", member.wal_dir)}) {
+    if (const StorageStatus status = storage::check_new_directory(directory); !status) return status;
     if (::access(directory.c_str(), F_OK) != 0) continue;
     const auto files = PosixFiles::open_existing(directory);
     if (!files) return files.error();
