@@ -470,6 +470,7 @@ int serve(const Configuration& configuration, std::span<const std::string_view> 
     return refuse(bad_configuration("--engine=memory would serve an empty store, but " + configuration.data_dir +
                                     " holds a member; remove --engine to serve its data, or give another --data-dir"));
   }
+  if (const auto status = check_new_directories(configuration); !status) return refuse(cli::failed(status.error()));
   guard_member_exits(remove_locks);
   fit_pages_to(configuration.member.config.limits.memory_bytes_max);
   Server server(configuration, environment);

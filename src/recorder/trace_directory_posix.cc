@@ -11,6 +11,7 @@
 #include "storage/each_row.h"
 #include "storage/lmdb/engine_check_lmdb.h"
 #include "storage/lmdb/engine_lmdb.h"
+#include "storage/posix/path_slips_posix.h"
 #include "storage/wal_segment.h"
 
 namespace metastore::recorder {
@@ -90,6 +91,7 @@ StorageStatus RowsFile::finish() {
 }
 
 StorageResult<std::unique_ptr<NewDirectory>> NewDirectory::create(const std::string& path) {
+  if (const StorageStatus status = storage::check_new_directory(path); !status) return status.error();
   auto directory = std::make_unique<NewDirectory>();
   directory->path_ = path.substr(0, path.find_last_not_of('/') + 1);
   std::string partial = directory->path_ + ".partial-XXXXXX";

@@ -87,6 +87,7 @@ class Preflight {
     if (!configuration_.new_cluster_mistake.empty() && configuration_.starts_new_cluster &&
         !storage::PosixFiles::open_existing(configuration_.data_dir + "/member"))
       return configuration_.new_cluster_mistake;
+    if (const auto status = server::check_new_directories(configuration_); !status) return status;
     for (const std::string& path : configuration_.log.files) {
       if (const auto status = server::check_writable(path); !status) return "--log-outputs: " + status.error();
     }

@@ -1,6 +1,7 @@
 """The command lines of both programs: those of release 0.9, the examples of the help, JSON, mistakes and completion."""
 
 import doctest
+import itertools
 import json
 import os
 import re
@@ -183,6 +184,24 @@ class Table(Shell):
             done = self.shell(line, status)
             self.assertEqual("", done.stdout)
             self.assertIn(words, done.stderr)
+
+    def test_no_command_creates_a_directory_with_a_slip_of_the_shell(self):
+        self.make_data()
+        lines = [f"metastore {words} --name new {flag}=PATH" for words in ("", "preflight")
+                 for flag in ("--data-dir", "--wal-dir", "--archive-dir", "--trace-dir")]
+        lines += ["metastore --name new --enable-log-rotation --log-outputs=PATH/log", "metastore trace save PATH",
+                  "metastore trace redact default.metastore PATH",
+                  "metastore replay default.metastore --follow --keep-dir PATH"]
+        lines += [f"metastore {words} {flag}=PATH" for flag in ("--data-dir", "--data-dir new --wal-dir")
+                  for words in ("snapshot restore backup.db", "migrate --from one.etcd")]
+        before = set(os.listdir(self.folder))
+        for line, path in itertools.product(lines, ("'\"volume\"'", "$'volume\\r'")):
+            with self.subTest(line, path=path):
+                done = self.shell("timeout 60 " + line.replace("PATH", path), None)
+                self.assertIn(done.returncode, (1, 2))
+                self.assertIn("will not create the directory", done.stderr)
+                self.assertEqual(before, set(os.listdir(self.folder)))
+        self.serve("metastore --data-dir $(mkdir '\"meant\"' && echo '\"meant\"') --archive-dir '\"meant\"/archive'")
 
     def test_replay_runs_the_simulator_beside_the_server(self):
         # A temporary directory may not allow programs.

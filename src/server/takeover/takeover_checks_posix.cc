@@ -16,6 +16,7 @@
 #include "server/takeover/own_certificates_openssl.h"
 #include "storage/lmdb/engine_lmdb.h"
 #include "storage/posix/file_posix.h"
+#include "storage/posix/path_slips_posix.h"
 #include "storage/recovery.h"
 
 namespace metastore::server {
@@ -58,6 +59,22 @@ Status<std::string> check_writable(const std::string& path) {
     if (::faccessat(AT_FDCWD, at.empty() ? "." : at.c_str(), W_OK, AT_EACCESS) == 0) return Done{};
     if (errno != ENOENT || !at.has_relative_path()) return storage::failed("write to", path).message();
   }
+}
+
+Status<std::string> check_new_directories(const Configuration& configuration) {
+  std::vector<std::pair<std::string, std::string>> paths = {{"--archive-dir", configuration.member.tuning.archive_dir}};
+  if (configuration.keeps_state) paths.emplace_back("--data-dir", configuration.data_dir);
+  // A member that has its log in the data directory ignores --wal-dir.
+  if (configuration.keeps_state && ::access((configuration.data_dir + "/member/wal").c_str(), F_OK) != 0)
+    paths.emplace_back("--wal-dir", configuration.wal_dir);
+  if (configuration.trace_bytes > 0) paths.emplace_back("--trace-dir", configuration.trace_dir);
+  for (const std::string& file : configuration.log.files) {
+    if (configuration.log.rotation) paths.emplace_back("--log-outputs", std::filesystem::path(file).parent_path());
+  }
+  for (const auto& [flag, path] : paths) {
+    if (const auto status = storage::check_new_directory(path); !status) return flag + ": " + status.error().message();
+  }
+  return Done{};
 }
 
 Status<std::string> check_layout(const Configuration& configuration, storage::PosixFiles& files,

@@ -14,6 +14,8 @@ namespace metastore::server {
 
 /// Whether this user can write to `path`, or create it. Errors: a sentence, here and below.
 Status<std::string> check_writable(const std::string& path);
+/// Refuses a slip in the path of any directory that the member would create, before it creates the first one.
+Status<std::string> check_new_directories(const Configuration& configuration);
 /// `has_log_elsewhere`: --wal-dir is ignored, because the data directory has a log.
 Status<std::string> check_layout(const Configuration& configuration, storage::PosixFiles& files,
                                  bool has_log_elsewhere);

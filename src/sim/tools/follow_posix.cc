@@ -15,6 +15,7 @@
 #include "sim/tools/commands_posix.h"
 #include "sim/tools/replayer_posix.h"
 #include "sim/tools/results_posix.h"
+#include "storage/posix/path_slips_posix.h"
 #include "tools/terminal/times_posix.h"
 
 namespace metastore::sim {
@@ -54,6 +55,8 @@ class Follower {
   int run() {
     std::error_code error;
     if (!std::filesystem::is_directory(path_, error)) return print_error(path_ + " is not a directory");
+    if (const auto status = storage::check_new_directory(options_.keep_path); !status)
+      return print_error("--keep-dir: " + status.error().message());
     if (!options_.keep_path.empty()) std::filesystem::create_directories(options_.keep_path, error);
     if (error) return print_error("cannot create --keep-dir " + options_.keep_path + ": " + error.message());
     std::ostringstream former;
