@@ -39,6 +39,7 @@
 #include "server/process/exit_posix.h"
 #include "server/process/init_system_posix.h"
 #include "server/process/process_posix.h"
+#include "server/setup_files_openssl.h"
 #include "server/startup/bootstrap.h"
 #include "server/startup/networks_asio.h"
 #include "server/startup/startup.h"
@@ -515,6 +516,7 @@ int run_program(int argc, char** argv) {
   if (!configuration) return leave(configuration.error());
   configuration.value().member.setup =
       setup_of(flags.value(), configuration.value(), memory_bytes < machine_memory_bytes());
+  examine_files(configuration.value());
   if (command.name.empty()) return serve(configuration.value(), environment);
   return leave(tools::run_preflight(configuration.value(), arguments.value().writes_json()));
 }

@@ -36,7 +36,7 @@ program_sources = files(
   'flight_recorder_asio.cc', 'client/blocking_client_asio.cc', 'client/page_request_asio.cc',
   'discovery/dns_discovery_asio.cc', 'discovery/token_discovery_asio.cc', 'startup/networks_asio.cc',
   'takeover/drift_check_asio.cc', 'takeover/own_certificates_openssl.cc', 'takeover/takeover_asio.cc',
-  'takeover/takeover_checks_posix.cc', 'takeover/early_ready_posix.cc',
+  'takeover/takeover_checks_posix.cc', 'takeover/early_ready_posix.cc', 'setup_files_openssl.cc',
 )
 member_test_source = files('member_test.cc')
 if part == 'all' or part == 'checked'

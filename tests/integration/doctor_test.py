@@ -3,6 +3,7 @@
 import json
 import subprocess
 import unittest
+from pathlib import Path
 
 from tests.integration.authority import Authority
 from tests.integration.http_client import HttpClient
@@ -69,6 +70,33 @@ class Doctor(unittest.TestCase):
         member = self.enterContext(Server(METASTORE, [QUOTA, "--archive-dir=log", "--force-new-cluster"]))
         wait_until(lambda: "the archive fails" in member.log(), describe=member.log)
         self.assertEqual(checks(examine(member.endpoint)), ["archive", "force_new_cluster"])
+
+    def test_an_archive_in_the_data_directory_and_any_origin_are_named(self):
+        for flags, found in ((["--archive-dir=./data/archive", "--cors=https://a.example,*"], ["archive", "cors"]),
+                             (["--archive-dir=link/archive"], ["archive"]),
+                             (["--archive-dir=data-archive", "--cors=*", "--enable-grpc-gateway=false"], [])):
+            member = Server(METASTORE, [QUOTA, *flags])
+            Path(member.data_directory).mkdir(0o700)
+            Path(member.directory, "link").symlink_to("data")
+            with self.subTest(flags), member:
+                self.assertEqual(checks(examine(member.endpoint)), found)
+
+    def test_one_ca_on_both_ports_is_named_unless_peers_need_a_name(self):
+        folder = Path(self.enterContext(temporary_directory()))
+        Authority(folder, "peer-ca")
+        authority = Authority(folder)
+        authority.issue("member")
+        (folder / "both.pem").write_text((folder / "peer-ca.pem").read_text() + (folder / "ca.pem").read_text())
+        for file, flags, is_shared in (("ca.pem", [], True), ("both.pem", [], True), ("peer-ca.pem", [], False),
+                                       ("ca.pem", ["--peer-cert-allowed-cn=member"], False)):
+            member = Server(METASTORE, [*authority.flags("member"), *authority.flags("member", "--peer-"), *flags,
+                                        f"--trusted-ca-file={folder}/ca.pem",
+                                        f"--peer-trusted-ca-file={folder / file}"])
+            member.peer_scheme = "https"
+            member.initial_cluster = f"m1={member.peer_url}"
+            member.arguments.append(f"--listen-client-urls=http://{member.endpoint},https://{member.endpoint}")
+            with self.subTest(file, flags=flags), member:
+                self.assertEqual("shared_ca" in checks(examine(member.endpoint), "advice"), is_shared)
 
     def test_only_root_may_look_and_sees_no_secret(self):
         member = self.enterContext(Server(METASTORE, [QUOTA, "--bcrypt-cost=4", "--initial-cluster-token=hidden"]))

@@ -49,6 +49,8 @@ void write_setup(const AccountingSources& sources, JsonText& json) {
   json.flag("has_memory_limit", setup.has_memory_limit).flag("has_own_token", setup.has_own_token);
   json.flag("has_archive", parts.archiver != nullptr).flag("is_durable", setup.is_durable);
   json.flag("forces_new_cluster", setup.forces_new_cluster).flag("data_differs", replica.differs());
+  json.flag("serves_any_origin", setup.serves_any_origin).flag("has_archive_in_data", setup.has_archive_in_data);
+  json.flag("admits_clients_as_peers", setup.admits_clients_as_peers);
   json.flag("has_scrub_failed", parts.scrub != nullptr && parts.scrub->finding());
   const archive::Figures archive = parts.archiver != nullptr ? parts.archiver->figures() : archive::Figures();
   json.flag("is_archive_failing", archive.is_failing || archive.is_name_in_use);

@@ -1,5 +1,6 @@
 #include "server/flags/setup.h"
 
+#include <algorithm>
 #include <set>
 
 #include "core/base/text.h"
@@ -55,7 +56,9 @@ Setup setup_of(const Flags& flags, const Configuration& configuration, bool has_
               .has_memory_limit = has_cgroup_limit || !configuration.member.follows_cgroup,
               .has_own_token = flags.initial_cluster_token != Flags().initial_cluster_token,
               .is_durable = configuration.keeps_state && configuration.syncs,
-              .forces_new_cluster = flags.force_new_cluster};
+              .forces_new_cluster = flags.force_new_cluster,
+              .serves_any_origin = configuration.member.sessions.serves_json &&
+                                   std::ranges::contains(configuration.member.sessions.allowed_origins, "*")};
   const auto add = [&](std::string_view use, const std::vector<Url>& urls, const TlsPlan& tls) {
     for (const Url& url : urls)
       setup.ports.push_back({use, url, url.is_encrypted() && tls.settings.demands_certificate});

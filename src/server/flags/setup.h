@@ -28,6 +28,10 @@ struct Setup {
   bool has_own_token = false;
   bool is_durable = true;
   bool forces_new_cluster = false;
+  bool serves_any_origin = false;  ///< --cors has "*", and the gateway is on.
+  // examine_files() sets these.
+  bool has_archive_in_data = false;
+  bool admits_clients_as_peers = false;
 };
 
 Setup setup_of(const Flags& flags, const Configuration& configuration, bool has_cgroup_limit);

@@ -79,6 +79,9 @@ TEST_CASE("doctor: each fault of one member has its finding") {
       {"/data_differs", true, "data"},
       {"/has_scrub_failed", true, "scrub"},
       {"/is_archive_failing", true, "archive"},
+      {"/has_archive_in_data", true, "archive"},
+      {"/serves_any_origin", true, "cors"},
+      {"/admits_clients_as_peers", true, "shared_ca?"},
       {"/forces_new_cluster", true, "force_new_cluster"},
       {"/store_memory_bytes", 810, "memory"},
       {"/disk_room_bytes", 999, "disk"},
@@ -103,6 +106,13 @@ TEST_CASE_FIXTURE(Doctor, "doctor: logins guard a client port only with TLS") {
   set_all("/ports/0/is_encrypted", false);
   REQUIRE(found() == Names{"client_port"});
   CHECK(diagnosis().findings[0].members == Names{"m1", "m2", "m3"});
+}
+
+TEST_CASE_FIXTURE(Doctor, "doctor: users make any origin harmless, and a shared CA harmful") {
+  set_all("/cluster/is_auth_enabled", true);
+  set_all("/serves_any_origin", true);
+  set_all("/admits_clients_as_peers", true);
+  CHECK(found() == Names{"shared_ca"});
 }
 
 TEST_CASE_FIXTURE(Doctor, "doctor: a client that compacts is no finding, also just after a restart") {

@@ -20,6 +20,7 @@ class MemberChecks {
     check_service();
     check_data();
     for (const Json& port : member_of(page_, "ports")) check_port(port);
+    check_access();
     for (const Json& certificate : member_of(page_, "certificates")) check_certificate(certificate);
     check_room();
     check_disk();
@@ -63,6 +64,11 @@ class MemberChecks {
       problem("archive", "the archive cannot be written", "It lacks the newest writes.",
               "Fix the error that the member logs, or give each cluster its own --archive-dir.");
     }
+    if (member_of(page_, "has_archive_in_data") == true) {
+      problem("archive", "the archive lies inside the data directory or --wal-dir",
+              "It is lost together with the data, and a restore needs that directory empty.",
+              "Stop the member, move the archive to another disk, and set --archive-dir.");
+    }
     if (member_of(page_, "forces_new_cluster") == true) {
       problem("force_new_cluster", "--force-new-cluster is set", "Each restart removes all other members.",
               "Remove the flag, and restart the member.");
@@ -89,6 +95,21 @@ class MemberChecks {
       problem("client_port", "the client port " + url + " has no TLS",
               "Passwords, tokens and values can be read on the network.", "Use https with --cert-file and --key-file.");
     }
+  }
+
+  void check_access() {
+    const bool has_users = member_of(cluster_, "is_auth_enabled") == true;
+    if (member_of(page_, "serves_any_origin") == true && !has_users) {
+      problem("cors", "--cors has *, and authentication is off",
+              "Any web page can read and delete all keys through a browser that reaches a client port.",
+              "Name the origins in --cors, or add users and run 'etcdctl auth enable'.");
+    }
+    if (member_of(page_, "admits_clients_as_peers") != true) return;
+    // Without users, each client's certificate already opens all keys.
+    diagnosis_.add(name_, {has_users ? Level::problem : Level::advice, "shared_ca",
+                           "the peer port trusts the CA of the client port",
+                           "A client's certificate may pass as a member's, which no role restricts.",
+                           "Give the peers their own CA, or set --peer-cert-allowed-cn. Then restart the member."});
   }
 
   void check_certificate(const Json& certificate) {
