@@ -1,6 +1,7 @@
 #include "archive/queries.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "archive/moment.h"
@@ -55,6 +56,21 @@ const Filed* base_for(const History& history, const Target& target) {
   });
 }
 
+/// The first block of a base has all tables but the records.
+std::optional<Members> members_in(const Filed& base) {
+  auto file = base.open();
+  const StorageResult<BytesView> block = file ? file.value().next() : file.error();
+  if (!block) return std::nullopt;
+  Image image;
+  for (Decoder in(block.value()); !in.at_end();) {
+    const auto table = static_cast<Table>(in.u64());
+    const BytesView key = in.bytes();
+    const BytesView value = in.bytes();
+    if (!in.ok() || (table == Table::members && !image.take(table, key, value))) return std::nullopt;
+  }
+  return std::move(image.members);
+}
+
 Target after(LogIndex index) { return {Target::Kind::index, static_cast<std::int64_t>(index.value())}; }
 
 }  // namespace
@@ -73,6 +89,14 @@ const Filed* base_before(const History& history, LogIndex index) {
   const auto found = std::find_if(history.files().rbegin(), history.files().rend(),
                                   [&](const Filed& file) { return is_sound_base(file) && last_index(file) <= index; });
   return found == history.files().rend() ? nullptr : &*found;
+}
+
+Members newest_members(const History& history) {
+  for (const Filed& file : history.files() | std::views::reverse) {
+    if (std::optional<Members> members = is_sound_base(file) ? members_in(file) : std::nullopt)
+      return *std::move(members);
+  }
+  return {};
 }
 
 std::pair<LogIndex, LogIndex> entries_between(const History& history, const Target& from, const Target& to) {

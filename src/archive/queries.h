@@ -40,6 +40,9 @@ std::pair<LogIndex, LogIndex> entries_between(const History& history, const Targ
 /// The newest sound base at or before the entry, or null.
 const Filed* base_before(const History& history, LogIndex index);
 
+/// The members in the newest base whose beginning can be read. It reads no records.
+Members newest_members(const History& history);
+
 /// Calls `visit(const Replay&, const Entry&)` after each entry between the targets that has made a new revision.
 template <typename Visit>
 port::StorageStatus visit_revisions(History& history, const Target& from, const Target& to, const Workplace& workplace,

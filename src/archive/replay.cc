@@ -51,7 +51,7 @@ StorageStatus Replay::load_rows(const Filed& base) {
   if (const auto status = image.finish(); !status) return file.damaged(status.error());
   if (image.applied.index != stamp_.index) return file.damaged("its rows are of another entry than its head");
   // The replay does not follow changes of members, and a restore takes them from its flags.
-  image.members = {};
+  base_members_ = std::exchange(image.members, {});
   scratch_ = scratch.get();
   state_ = {std::move(image), std::move(scratch)};
   return Done{};

@@ -37,8 +37,11 @@ class Replay {
   const Stamp& stamp() const { return stamp_; }
   /// It has no members. Requires: load() has returned true.
   const backup::OfflineState& state() const { return state_; }
-  /// The state goes on to read the scratch file.
-  backup::OfflineState take_state() && { return std::move(state_); }
+  /// The state goes on to read the scratch file. It gets the members of the base, which identify the cluster.
+  backup::OfflineState take_state() && {
+    state_.members = std::move(base_members_);
+    return std::move(state_);
+  }
 
  private:
   port::StorageStatus load_rows(const Filed& base);
@@ -49,6 +52,7 @@ class Replay {
   History& history_;
   const Workplace workplace_;
   backup::OfflineState state_;
+  Members base_members_;
   backup::FileValues* scratch_ = nullptr;  ///< The values of `state_`.
   Stamp stamp_;
   const Filed* base_ = nullptr;

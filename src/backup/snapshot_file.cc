@@ -2,12 +2,15 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "backup/etcd_schema.h"
 #include "backup/survivors.h"
 #include "core/base/crc32c.h"
+#include "core/kv/alarms.h"
 #include "core/kv/fields.h"
 #include "core/proto/field_numbers.h"
+#include "core/replica/stored/conf_change.h"
 #include "storage/each_row.h"
 
 namespace metastore::backup {
@@ -20,6 +23,16 @@ namespace {
 
 /// Pages are multiples of this, so the size of a file tells whether a hash follows them.
 constexpr std::uint64_t page_unit_bytes = 512;
+
+/// etcdutl does not read these rows, so an invalid one is no error here.
+void note_cluster_row(std::string_view bucket, BytesView key, BytesView value, SnapshotStatus& status) {
+  if (bucket == buckets::auth && key == etcd_keys::auth_enabled) status.is_auth_enabled = value == "\1";
+  if (Member member; bucket == buckets::members && read_etcd_json(value, member))
+    status.members.restore(std::move(member));
+  if (std::uint64_t type = 0;
+      bucket == buckets::alarm && kv::read_fields(key, kv::field(proto::AlarmMember::alarm, type)))
+    status.has_corrupt_alarm |= type == static_cast<std::uint64_t>(kv::AlarmType::corrupt);
+}
 
 }  // namespace
 
@@ -65,7 +78,10 @@ StorageResult<SnapshotStatus> status_of(BoltReader reader) {
       }
       if (bucket == buckets::meta && (key == etcd_keys::scheduled_compaction || key == etcd_keys::finished_compaction))
         status.compacted = std::max(status.compacted, decode_change(value).value_or(ChangeKey()).revision.main);
-      if (bucket != buckets::key) return Done{};
+      if (bucket != buckets::key) {
+        note_cluster_row(bucket, key, value, status);
+        return Done{};
+      }
       const std::optional<ChangeKey> change = decode_change(key);
       BytesView changed;
       if (!change || !kv::read_fields(value, kv::field(proto::KeyValue::key, changed))) {

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "backup/bolt_reader.h"
+#include "core/replica/stored/members.h"
 
 namespace metastore::backup {
 
@@ -28,6 +29,9 @@ struct SnapshotStatus {
   std::uint64_t size_bytes = 0;
   std::string version;  ///< The storage version, which etcd writes from 3.6 on.
   Revision compacted = {};
+  bool is_auth_enabled = false;
+  bool has_corrupt_alarm = false;
+  Members members = {};  ///< Without the removed ones.
 
   /// The revision of a member with this data. A compaction may have removed the last change.
   Revision current() const { return std::max({revision, compacted, Revision(1)}); }

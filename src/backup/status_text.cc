@@ -4,7 +4,6 @@
 #include <array>
 #include <cstdint>
 
-#include "core/base/json_text.h"
 #include "core/base/text.h"
 
 namespace metastore::backup {
@@ -48,8 +47,9 @@ std::string describe(const SnapshotStatus& status, std::string_view format) {
   const std::string keys = std::to_string(status.keys);
   const std::string size = std::to_string(status.size_bytes);
   if (format == "json") {
-    JsonText json;
+    JsonText json(JsonStyle::visible);
     json.raw("hash", hash).raw("revision", revision).raw("totalKey", keys).raw("totalSize", size);
+    write_members(json.flag("authEnabled", status.is_auth_enabled), "members", status.members);
     return json.string("version", status.version).line();
   }
   if (format == "fields") {
@@ -61,6 +61,22 @@ std::string describe(const SnapshotStatus& status, std::string_view format) {
   std::string line;
   for (const std::string& cell : cells) line += (line.empty() ? "" : ", ") + cell;
   return line + "\n";
+}
+
+std::string members_text(const Members& members) {
+  std::string text;
+  for (const auto& [id, member] : members.all()) {
+    text += (text.empty() ? "" : ", ") + (member.name.empty() ? "unstarted" : to_notation(member.name)) + " (" +
+            hexadecimal(id.value()) + " at " + to_notation(joined(member.peer_urls)) + ")";
+  }
+  return text.empty() ? "unknown" : text;
+}
+
+void write_members(JsonText& json, std::string_view name, const Members& members) {
+  json.table(name, members.all(), [&](const auto& one) {
+    json.string("id", hexadecimal(one.first.value())).string("name", one.second.name);
+    json.strings("peerURLs", one.second.peer_urls);
+  });
 }
 
 }  // namespace metastore::backup

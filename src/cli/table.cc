@@ -292,7 +292,8 @@ constexpr CommandRow commands[] = {
      "variable here. With --keep, it fails if the revision has fallen, or the alarm CORRUPT is raised. Exit status 3 "
      "means that an immediate repetition could do harm.",
      "PROGRAM snapshot save backup.db --data-dir default.metastore", {save, json, connection}},
-    {server, "snapshot status", "FILE", "", "Check a backup, and show its hash, revision, keys and size.", "",
+    {server, "snapshot status", "FILE", "", "Check a backup, and show its hash, revision, keys and size.",
+     "In a terminal, and with -w json, it also names the members and says whether authentication is on.",
      "PROGRAM snapshot status backup.db -w table", {status}},
     {server, "snapshot restore", "FILE", "", "Make a member of a new cluster from a backup.",
      "Run it for each member, with the same file, --initial-cluster and --initial-cluster-token. As with etcdutl, "

@@ -128,7 +128,8 @@ class Backups(unittest.TestCase):
         for field in ("hash", "revision", "totalSize"):
             self.assertEqual(theirs[field], ours[field])
         if not IS_OLD:
-            for form in ("simple", "json", "table", "fields"):
+            self.assertEqual(theirs, {field: ours[field] for field in ours.keys() - {"authEnabled", "members"}})
+            for form in ("simple", "table", "fields"):
                 self.assertEqual(*both(form))
 
     def move(self, source, target, past, expected):

@@ -11,6 +11,7 @@
 #include <set>
 
 #include "backup/snapshot_writer.h"
+#include "backup/status_text.h"
 #include "core/base/memory.h"
 #include "core/base/text.h"
 #include "server/flags/initial_cluster.h"
@@ -204,9 +205,14 @@ class ArchiveReading {
   }
 
   StorageStatus show_status() {
-    for (const History* history : chosen_)
-      print(
-          {heading(history) + spans_text(*history) + steps_text(*history), history_json(*history, number_of(history))});
+    for (const History* history : chosen_) {
+      const Members members = archive::newest_members(*history);
+      JsonText json = history_json(*history, number_of(history));
+      backup::write_members(json, "cluster_members", members);
+      print({heading(history) + spans_text(*history) + steps_text(*history) +
+                 "  members of the cluster: " + backup::members_text(members) + "\n",
+             json});
+    }
     return Done{};
   }
 
@@ -334,10 +340,11 @@ class ArchiveReading {
     if (!directory) return directory.error();
     const auto replay = replay_to_point(workplace());
     if (!replay) return replay.error();
-    const StorageStatus status = storage::write_complete(*directory.value(), name, [&](port::File& file) {
-      return backup::write_snapshot(replay.value()->state(), file, &progress_);
-    });
-    if (status) print(summary(*replay.value()));
+    const Printout report = summary(*replay.value());
+    const backup::OfflineState state = std::move(*replay.value()).take_state();
+    const StorageStatus status = storage::write_complete(
+        *directory.value(), name, [&](port::File& file) { return backup::write_snapshot(state, file, &progress_); });
+    if (status) print(report);
     return status;
   }
 

@@ -154,6 +154,11 @@ Printed write_member(const backup::Database& database, const cli::Arguments& fla
   return summary;
 }
 
+/// Only a terminal gets the line, because scripts rely on the released output. JSON has the same facts.
+void tell_operator(const cli::Arguments& flags, const std::string& line) {
+  if (!flags.writes_json() && ::isatty(STDERR_FILENO) == 1) std::fprintf(stderr, "%s\n", line.c_str());
+}
+
 StorageResult<std::string> run_status(const cli::Arguments& flags, ProgressLines& progress) {
   const auto file = open_source(flags.operands[0]);
   if (!file) return file.error();
@@ -162,6 +167,8 @@ StorageResult<std::string> run_status(const cli::Arguments& flags, ProgressLines
   if (!reader) return reader.error();
   const auto status = backup::status_of(std::move(reader).value());
   if (!status) return status.error();
+  tell_operator(flags, "Members: " + backup::members_text(status.value().members) + ". Authentication is " +
+                           (status.value().is_auth_enabled ? "on." : "off."));
   return backup::describe(status.value(), flags.text("write-out"));
 }
 
@@ -173,6 +180,8 @@ Printed run_restore(const cli::Arguments& flags, const server::Configuration& co
   if (!file) return file.error();
   auto database = backup::survey_snapshot(std::move(file).value(), flags.operands[0], check, bump, &progress);
   if (!database) return database.error();
+  if (!database.value().state.applier->accounts().is_enabled())
+    tell_operator(flags, "Authentication is off in this file, so the restored cluster will ask for no login.");
   if (bump > 0) {
     database.value().notes.push_back("The revision was bumped by " + std::to_string(bump) +
                                      " and marked compacted, so that watchers notice the restore; --bump-revision=0 "

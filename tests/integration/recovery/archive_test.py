@@ -94,6 +94,10 @@ class Archiving(unittest.TestCase):
             self.assertEqual((b64("x" * 5000), 77), (found["kvs"][0]["value"], found["kvs"][0]["lease"]))
             self.assertEqual(0, restored.terminate())
         self.assertEqual(["History 1", "History 2"], re.findall(r"History \d", self.tool("status", self.archive)))
+        self.assertEqual([member.peer_url, restored.peer_url],
+                         re.findall(r"members of the cluster: m1 \(\w+ at (.*)\)", self.tool("status", self.archive)))
+        members = json.loads(self.tool("status", self.archive, "--history=1", "-wjson"))["cluster_members"]
+        self.assertEqual([("m1", [member.peer_url])], [(one["name"], one["peerURLs"]) for one in members])
         self.assertEqual((4, 1), (self.keys_at("latest"), self.keys_at("latest", self.archive, "--history=1")))
         self.assertEqual({"the archive", "out", "a file"}, set(os.listdir(self.folder)))
 
