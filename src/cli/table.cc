@@ -289,8 +289,9 @@ constexpr CommandRow commands[] = {
     {server, "snapshot", "", "", "Save, check or restore a backup."},
     {server, "snapshot save", "FILE", "(--endpoints URLS | --data-dir DIR)", "Back up a running or stopped member.",
      "It takes the first endpoint that gives a sound and current file. --endpoints has neither a default nor a "
-     "variable here. With --keep, it fails if the revision has fallen, or the alarm CORRUPT is raised. Exit status 3 "
-     "means that an immediate repetition could do harm.",
+     "variable here. If FILE is a backup of another cluster, or the cluster has lost data since, that backup is kept "
+     "as FILE.former-N. With --keep, it fails if the revision has fallen, or the alarm CORRUPT is raised. Exit status "
+     "3 means that an immediate repetition could do harm.",
      "PROGRAM snapshot save backup.db --data-dir default.metastore", {save, json, connection}},
     {server, "snapshot status", "FILE", "", "Check a backup, and show its hash, revision, keys and size.",
      "In a terminal, and with -w json, it also names the members and says whether authentication is on.",

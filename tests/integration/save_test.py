@@ -4,6 +4,7 @@ import contextlib
 import fcntl
 import json
 import os
+import pty
 import shutil
 import signal
 import socket
@@ -67,7 +68,106 @@ class Save(unittest.TestCase):
                 self.save(member, "--user=root", f"--password-file={secret}")
                 self.assertIn("permission denied", self.save(member, "--user=ann:pass:word", status=1))
                 self.assertEqual(self.names(), {"b.db"})
-                self.assertEqual(self.snapshot("status", "b.db")["revision"], 9)
+                status = self.snapshot("status", "b.db")
+                self.assertEqual((status["revision"], status["authEnabled"]), (9, True))
+                self.assertEqual([(one["name"], one["peerURLs"]) for one in status["members"]],
+                                 [("m1", [member.peer_url])])
+                (self.folder / "b.db").unlink()
+
+    def test_a_terminal_is_told_the_members_and_that_authentication_is_off(self):
+        def shown(*words):
+            reader, terminal = pty.openpty()
+            with open(reader, "rb", 0) as screen, open(terminal, "wb", 0):
+                subprocess.run([METASTORE, "snapshot", *words], cwd=self.folder, stdout=terminal, stderr=terminal,
+                               check=True)
+                os.write(terminal, b"\0")
+                return b"".join(iter(lambda: screen.read(1), b"\0")).decode()
+
+        with Server(METASTORE, ["--bcrypt-cost=4"], name="m\x1b[1") as member:
+            self.save(member)
+            self.assertRegex(shown("status", "b.db", "-wtable"),
+                             rf"Members: m\\x1b\[1 \(\w+ at {member.peer_url}\). Authentication is off")
+            self.assertIs(self.snapshot("status", "b.db")["authEnabled"], False)
+            self.assertIn("Authentication is off", shown("restore", "b.db", "--data-dir=open"))
+            HttpClient(self, member.endpoint).enable_auth("a/")
+            self.save(member, ETCDCTL_USER="root:pass:word")
+            self.assertNotIn("Authentication", shown("restore", "b.db", "--data-dir=closed"))
+
+    def write(self, member, *keys):
+        return [HttpClient(self, member.endpoint).put_all([key]) for key in keys][-1]
+
+    def test_one_cluster_replaces_its_own_file_also_after_a_compaction_or_a_conversion(self):
+        with Server(METASTORE) as member:
+            (self.folder / "b.db").write_text("no snapshot")
+            for keys in "ab", "aa", "bc":
+                self.save(member)
+                etcdctl(member.endpoint, "del", "b")
+                etcdctl(member.endpoint, "compact", str(self.write(member, *keys)))
+            member.terminate()
+            self.snapshot("save", "b.db", f"--data-dir={member.data_directory}")
+            self.write(member.start(), "d")
+            self.save(member)
+        self.assertEqual(self.names(), {"b.db"})
+        (self.folder / "b.db").unlink()
+        with Server(etcd_programs(ETCD)[0]) as member:
+            for _ in range(2):
+                etcdctl(member.endpoint, "compact", str(self.write(member, "a", "b")))
+                self.save(member)
+            member.terminate()
+            member.binary = METASTORE
+            self.write(member.start(), "c")
+            self.save(member)
+        self.assertEqual(self.names(), {"b.db"})
+
+    def test_the_only_backup_outlives_each_loss_of_its_keys(self):
+        def empty(member):
+            member.terminate()
+            shutil.rmtree(member.data_directory)
+            return member.start()
+
+        def empty_and_pass_the_revision(member):
+            etcdctl(member.endpoint, "compact", str(self.write(empty(member), *"x" * 20)))
+
+        def delete_all(member):
+            etcdctl(member.endpoint, "del", "--prefix", "")
+            self.write(member, "x")
+            etcdctl(member.endpoint, "del", "x")
+            etcdctl(member.endpoint, "compact", "7")
+
+        def restore_an_older_backup(member):
+            member.terminate()
+            shutil.rmtree(member.data_directory)
+            self.snapshot("restore", "older.db", f"--data-dir={member.data_directory}", "--name=m1",
+                          f"--initial-advertise-peer-urls={member.peer_url}", "--initial-cluster-token=test")
+            member.start()
+
+        for lose in empty, empty_and_pass_the_revision, delete_all, restore_an_older_backup:
+            for is_stopped in False, True:
+                self.setUp()
+                with self.subTest(lose.__name__, is_stopped=is_stopped), Server(METASTORE) as member:
+                    self.write(member, "a")
+                    etcdctl(member.endpoint, "snapshot", "save", str(self.folder / "older.db"))
+                    self.write(member, "b", "c")
+                    self.save(member)
+                    good = (self.folder / "b.db").read_bytes()
+                    lose(member)
+                    if is_stopped:
+                        member.terminate()
+                    source = f"--data-dir={member.data_directory}" if is_stopped else f"--endpoints={member.endpoint}"
+                    self.assertIn("kept as b.db.former-1", self.snapshot("save", "b.db", source, *PATIENT, warns=True))
+                    self.snapshot("save", "b.db", source, *PATIENT)
+                    self.assertEqual(self.names(), {"older.db", "b.db", "b.db.former-1"})
+                    self.assertEqual((self.folder / "b.db.former-1").read_bytes(), good)
+
+    def test_former_files_are_bounded_and_the_fullest_stays(self):
+        with Server(METASTORE) as small, Server(METASTORE) as other, Server(METASTORE) as full:
+            self.write(small, "a")
+            self.write(full, "a", "b")
+            for member in small, full, *[small, other] * 3:
+                self.save(member)
+            self.assertIn("removed b.db.former-5", self.save(small, warns=True))
+        self.assertEqual(self.names(), {"b.db", *(f"b.db.former-{number}" for number in (2, 6, 7, 8))})
+        self.assertEqual(self.snapshot("status", "b.db.former-2")["totalKey"], 2)
 
     def test_a_series_loses_only_its_oldest_files_and_none_to_an_empty_cluster(self):
         others = {"b.db", "b-x-20200101T000000Z-r1.db", "b-20200101T000000Z-r1.db.gz", "b-20200101T000000Z-r1-own.db"}
@@ -118,9 +218,10 @@ class Save(unittest.TestCase):
             http = HttpClient(self, member.endpoint)
             http.put_all(["k"])
             http.call("maintenance/alarm", action="ACTIVATE", memberID=1, alarm="CORRUPT")
-            for number in 1, 2:
+            for number in range(1, 8):
                 self.assertIn(f"kept as b.db.former-{number}", self.save(member, warns=True))
         self.assertEqual((self.folder / "b.db.former-1").read_bytes(), good)
+        self.assertEqual(len(self.names()), 5)
         self.assertEqual(self.snapshot("status", "b.db")["revision"], 2)
 
     def test_a_member_without_a_quorum_is_passed_over(self):

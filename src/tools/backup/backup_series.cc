@@ -1,72 +1,18 @@
 #include "tools/backup/backup_series.h"
 
 #include <algorithm>
-#include <map>
 
-#include "backup/etcd_schema.h"
-#include "backup/snapshot_file.h"
-#include "core/base/crc32c.h"
 #include "core/base/integer.h"
 #include "core/base/text.h"
-#include "storage/each_row.h"
 #include "storage/whole_files.h"
+#include "tools/backup/earlier_backups.h"
 
 namespace metastore::tools {
 namespace {
 
 std::string mark_for(const std::string& name) { return name + ".keep"; }
 
-/// So many of the oldest changes of a file are looked up in the earlier one.
-constexpr std::size_t compared_changes_max = 1'000;
-
-/// Calls `visit(bucket, key, value)` for each member and each change of a snapshot, the oldest change first.
-template <typename Visit>
-port::StorageStatus visit_snapshot(port::Files& files, const std::string& name, Visit visit) {
-  const auto file = files.open(name, port::OpenMode::read);
-  if (!file) return file.error();
-  auto reader = backup::open_snapshot(*file.value(), name, backup::HashCheck::skipped, nullptr);
-  if (!reader) return reader.error();
-  for (const BytesView bucket : {backup::buckets::members, backup::buckets::members_removed, backup::buckets::key}) {
-    storage::EachRow take([&](BytesView key, BytesView value) -> port::StorageStatus {
-      visit(bucket, key, value);
-      return Done{};
-    });
-    if (const port::StorageStatus read = reader.value().read(bucket, take); !read) return read;
-  }
-  return Done{};
-}
-
-/// Whether both files are of one cluster. A snapshot has no cluster id, and an emptied cluster may have its former id.
-/// But a cluster remembers each member that it has had, and gains no change below a revision that it has reached.
-port::StorageResult<bool> continues(port::Files& files, const std::string& later, const std::string& earlier,
-                                    Revision earlier_revision) {
-  std::set<std::string, std::less<>> members;
-  std::map<std::string, std::uint32_t, std::less<>> changes;
-  port::StorageStatus status = visit_snapshot(files, later, [&](BytesView bucket, BytesView key, BytesView value) {
-    const auto change = backup::decode_change(key);
-    if (bucket != backup::buckets::key) {
-      members.emplace(key);
-    } else if (change && change->revision.main <= earlier_revision && changes.size() < compared_changes_max) {
-      changes.emplace(key, crc32c_extend(0, value));
-    }
-  });
-  if (!status) return status.error();
-  bool has_members = true;
-  status = visit_snapshot(files, earlier, [&](BytesView bucket, BytesView key, BytesView value) {
-    if (bucket != backup::buckets::key) has_members &= members.contains(key);
-    if (const auto found = changes.find(key); found != changes.end() && found->second == crc32c_extend(0, value))
-      changes.erase(found);
-  });
-  if (!status) return status.error();
-  return has_members && changes.empty();
-}
-
 }  // namespace
-
-port::StorageStatus rename_durably(port::Files& files, const std::string& from, const std::string& to) {
-  const port::StorageStatus status = files.rename(from, to);
-  return status ? files.sync_directory("") : status;
-}
 
 std::optional<Revision> BackupSeries::revision_in(std::string_view name) const {
   constexpr std::string_view form = "00000000T000000Z-r";
@@ -105,7 +51,7 @@ port::StorageStatus BackupSeries::mark_last() const {
 port::StorageResult<std::string> BackupSeries::mark_last_unless_continued(const std::string& name) const {
   // A file that cannot be read is of no use, so the one before it is the last good one.
   for (auto one = earlier_.rbegin(); one != earlier_.rend(); ++one) {
-    const port::StorageResult<bool> is_continued = continues(files_, name, one->second, one->first);
+    const port::StorageResult<bool> is_continued = continues(files_, name, one->second);
     if (!is_continued) continue;
     if (is_continued.value() || files_.exists(mark_for(one->second))) break;
     if (const auto marked = storage::write_atomically(files_, mark_for(one->second), ""); !marked)

@@ -46,8 +46,6 @@ class BackupSeries {
   std::set<std::pair<Revision, std::string>> earlier_;  ///< By revision, because the clock may step back.
 };
 
-port::StorageStatus rename_durably(port::Files& files, const std::string& from, const std::string& to);
-
 }  // namespace metastore::tools
 
 #endif  // METASTORE_TOOLS_BACKUP_BACKUP_SERIES_H_

@@ -6,6 +6,7 @@
 #include "storage/whole_files.h"
 #include "tools/backup/backup_series.h"
 #include "tools/backup/backup_source_asio.h"
+#include "tools/backup/earlier_backups.h"
 #include "tools/terminal/printout.h"
 #include "tools/terminal/times_posix.h"
 
@@ -99,17 +100,11 @@ class Save {
     return report;
   }
 
-  /// A doubtful file must not cost the last good one.
   port::StorageStatus replace(const std::string& unfinished) {
-    const std::string name = path_.filename();
-    if (!source_.doubt().empty() && files_.exists(name)) {
-      std::string former;
-      for (int number = 1; former.empty() || files_.exists(former); ++number)
-        former = name + ".former-" + std::to_string(number);
-      if (const port::StorageStatus kept = files_.rename(name, former); !kept) return kept;
-      protection_ = "the former file is kept as " + former;
-    }
-    return rename_durably(files_, unfinished, name);
+    const auto kept = replace_backup(files_, unfinished, path_.filename(), !source_.doubt().empty());
+    if (!kept) return kept.error();
+    protection_ = kept.value();
+    return Done{};
   }
 
   port::StorageStatus add(const std::string& unfinished, Revision revision) {

@@ -1,5 +1,6 @@
 #include "tools/backup/stopped_member_posix.h"
 
+#include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <utility>
@@ -17,6 +18,7 @@
 #include "storage/recovery.h"
 #include "storage/whole_files.h"
 #include "tools/backup/as_owner_posix.h"
+#include "tools/backup/earlier_backups.h"
 
 namespace metastore::tools {
 namespace {
@@ -224,13 +226,18 @@ Printed run_save(const cli::Arguments& flags, const server::Configuration& confi
   const std::string& file = flags.operands[0];
   const std::filesystem::path path(file);
   const std::string name = path.filename();
-  if (name.empty()) return StorageError{"'" + file + "' is not the name of a file"};
+  if (std::error_code error;
+      name.empty() || std::filesystem::is_directory(path, error) || std::filesystem::is_other(path, error))
+    return StorageError{"'" + file + "' is not the name of a file"};
   const auto directory = PosixFiles::open_existing(path.has_parent_path() ? path.parent_path() : ".");
   if (!directory) return directory.error();
-  const SnapshotTarget target{*directory.value(), name};
+  const SnapshotTarget target{*directory.value(), name + ".unfinished-0"};
   Printed report =
       flags.is_on("salvage") ? salvage(configuration, target, progress) : save_whole(configuration, target, progress);
   if (!report) return report.error();
+  const StorageResult<std::string> kept = replace_backup(target.files, target.name, name, false);
+  if (!kept) return kept.error();
+  if (!kept.value().empty()) std::fprintf(stderr, "metastore: warning: %s\n", kept.value().c_str());
   return Printout{report.value().text + "Snapshot saved at " + file + "\n", report.value().json.string("file", file)};
 }
 
