@@ -160,6 +160,8 @@ constexpr FlagRow undo[] = {
      "Write a namespace although no live value uses one of its encryption keys."},
     {boolean, "ignore-unknown-deletions", "", "",
      "Write although revisions after --until are compacted. Keys that were deleted in them come back too."},
+    {boolean, "ignore-unrelated-history", "", "",
+     "Write although the snapshot or archive shows no common history with this cluster."},
     {number, "max-txn-ops", "N", "1",
      "Keys in one transaction. More are faster, but a watch that resumes can miss some of them."},
     {number, "rows", "N", "20", "Keys that each list names; 0: all. JSON always has all."}};

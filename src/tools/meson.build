@@ -30,7 +30,7 @@ program_sources += files(
   'client/accounting_client_asio.cc', 'client/cluster_client_asio.cc', 'doctor/doctor_command_asio.cc',
   'client/client_networks_asio.cc', 'terminal/progress_lines_posix.cc', 'top/top_command_asio.cc',
   'top/top_screen.cc', 'undo/cluster_asio.cc', 'undo/sources_asio.cc', 'undo/undo_command_asio.cc',
-  'undo/warnings_asio.cc', 'terminal/keyboard_posix.cc',
+  'undo/lineage_asio.cc', 'undo/warnings_asio.cc', 'terminal/keyboard_posix.cc',
 )
 if part == 'all' or part == 'checked'
   test('tools', executable('tools_test', 'archive/archive_test.cc', 'bench/results_test.cc',

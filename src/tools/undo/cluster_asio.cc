@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <numeric>
 #include <utility>
 
 #include "core/base/text.h"
@@ -95,6 +96,7 @@ Status<server::CallFailure> Cluster::check_version() {
   const Status<server::CallFailure> status = call("Maintenance/Status", etcdserverpb::StatusRequest(), response);
   // Releases that ask for a permission here are new enough.
   if (!status) return is(status.error(), ErrorCode::permission_denied) ? Done{} : status;
+  responder_ = MemberId(response.header().member_id());
   if (has_sound_watches(response.version())) return Done{};
   return server::CallFailure{StatusCode::failed_precondition,
                              "etcd " + response.version() +
@@ -161,6 +163,31 @@ Answer<bool> Cluster::may_read(const KeySpan& span) {
   const auto status = retry([&] { return call("KV/Range", request, response); });
   if (!status && !is(status.error(), ErrorCode::permission_denied)) return sentence(status.error());
   return status.ok();
+}
+
+Answer<Revision> Cluster::oldest_readable(const std::string& key, Revisions among) {
+  etcdserverpb::RangeRequest request;
+  request.set_key(key);
+  request.set_count_only(true);
+  etcdserverpb::RangeResponse response;
+  for (Revision tried = among.first; among.first < among.last;) {
+    request.set_revision(tried.value());
+    const auto status = retry([&] { return call("KV/Range", request, response); });
+    if (!status && !is(status.error(), ErrorCode::compacted)) return sentence(status.error());
+    among = status ? Revisions{among.first, tried} : Revisions{tried.next(), among.last};
+    tried = Revision(std::midpoint(among.first.value(), among.last.value()));
+  }
+  return among.last;
+}
+
+Answer<std::vector<MemberId>> Cluster::member_ids() {
+  etcdserverpb::MemberListResponse response;
+  const auto status = retry([&] { return call("Cluster/MemberList", etcdserverpb::MemberListRequest(), response); });
+  if (!status && !is(status.error(), ErrorCode::permission_denied)) return sentence(status.error());
+  // etcd's grpc-proxy lists itself, but passes a member's Status on.
+  std::vector<MemberId> ids{responder_};
+  for (const etcdserverpb::Member& member : response.members()) ids.emplace_back(member.id());
+  return ids;
 }
 
 Status<server::CallFailure> Cluster::search(const KeySpan& span, Revisions wanted, const Selection& selection,

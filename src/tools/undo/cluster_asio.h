@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/ids.h"
 #include "tools/client/cluster_client_asio.h"
 #include "tools/undo/changes.h"
 #include "tools/undo/plan.h"
@@ -53,6 +54,11 @@ class Cluster : public ClusterClient {
   Answer<Page> read(const KeySpan& span, Revision revision);
   Answer<std::optional<KeyState>> get(const std::string& key, Revision revision = {});
   Answer<bool> may_read(const KeySpan& span);
+  /// The oldest of these revisions that is not compacted, or else the last one. The user must be permitted to read
+  /// `key`.
+  Answer<Revision> oldest_readable(const std::string& key, Revisions among);
+  /// Those that the user may learn.
+  Answer<std::vector<MemberId>> member_ids();
   /// Continues `changes` up to the revision `last`. What is compacted, also meanwhile, becomes a gap.
   Step read_changes(const Selection& selection, Revision last, port::Logger& progress, Changes& changes);
   Answer<bool> has_lease(LeaseId lease);
@@ -77,6 +83,7 @@ class Cluster : public ClusterClient {
 
   std::int64_t page_keys_;
   std::optional<bool> reports_progress_;  ///< Of this connection. None until it is known.
+  MemberId responder_;                    ///< 0 if it is not known.
   Revision seen_;                         ///< All writes without a response come after it.
 };
 

@@ -80,7 +80,7 @@ KeySource offline_source(const std::string& name, Revision point, backup::Offlin
   const auto read_changes = [kept](const Selection& selection, Changes& changes) {
     return add_changes(*kept, kept->store().compact_revision().next(), {}, selection, changes);
   };
-  return {name, point, read, read_changes};
+  return {name, point, read, read_changes, kept->members};
 }
 
 }  // namespace

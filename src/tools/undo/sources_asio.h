@@ -20,6 +20,7 @@ struct KeySource {
   std::function<Answer<Page>(const KeySpan&, Revision)> read;
   /// Continues the changes with the history in the file. Empty for the store's history.
   std::function<Step(const Selection&, Changes&)> read_changes = {};
+  Members members = {};  ///< Those that the file names.
 };
 
 /// Goes through one span of a source, with one page in memory.

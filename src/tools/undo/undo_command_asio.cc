@@ -7,12 +7,14 @@
 #include <utility>
 #include <vector>
 
+#include "backup/status_text.h"
 #include "core/base/text.h"
 #include "storage/posix/files_posix.h"
 #include "storage/progress_meter.h"
 #include "tools/terminal/progress_lines_posix.h"
 #include "tools/terminal/times_posix.h"
 #include "tools/undo/cluster_asio.h"
+#include "tools/undo/lineage_asio.h"
 #include "tools/undo/report.h"
 #include "tools/undo/sources_asio.h"
 #include "tools/undo/undo_flags.h"
@@ -42,8 +44,9 @@ class Undo {
         until_(command.until) {}
 
   cli::Exit run() {
-    for (const auto step : {&Undo::open_cluster, &Undo::open_source, &Undo::check_namespace, &Undo::make_plan,
-                            &Undo::skip_later_deletions, &Undo::check_outcome, &Undo::find_warnings}) {
+    for (const auto step :
+         {&Undo::open_cluster, &Undo::open_source, &Undo::check_namespace, &Undo::check_source, &Undo::make_plan,
+          &Undo::skip_later_deletions, &Undo::check_outcome, &Undo::find_warnings}) {
       if (const Step done = (this->*step)(); !done) return cli::failed(done.error());
     }
     PlanWriter writer(plan_, command_.txn_ops_max);
@@ -341,10 +344,21 @@ class Undo {
            " without --until";
   }
 
+  Step check_source() {
+    if (command_.reads_history()) return Done{};
+    const Answer<HistoryDoubt> doubt = doubt_common_history(source_, selection_, now_, cluster_);
+    if (!doubt) return doubt.error();
+    if (doubt.value().reason.empty()) return Done{};
+    warnings_.insert(
+        warnings_.begin(),
+        {"This cluster shows no common history with " + source_.name + ", which may be of another cluster. " +
+             doubt.value().reason + " The members of the source: " + backup::members_text(source_.members) + ".",
+         {},
+         command_.ignores_unrelated_history ? "" : "--ignore-unrelated-history"});
+    return Done{};
+  }
+
   Step find_warnings() {
-    if (source_.revision > now_)
-      warnings_.push_back({"The store has not reached the restore point, so " + source_.name +
-                           " is of another cluster, or the store was restored from an older backup."});
     for (Warning& warning : losses(plan_, wishes_, changes_, {source_.revision.next(), until()}))
       warnings_.push_back(std::move(warning));
     const auto is_read_again = [](const Difference& one) {

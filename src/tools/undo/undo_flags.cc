@@ -75,6 +75,7 @@ Result<UndoCommand, cli::Exit> command_of(cli::Arguments& flags, WallTime now) {
   command.ignores_controller_manager = flags.is_on("ignore-controller-manager");
   command.ignores_encryption_keys = flags.is_on("ignore-encryption-keys");
   command.ignores_unknown_deletions = flags.is_on("ignore-unknown-deletions");
+  command.ignores_unrelated_history = flags.is_on("ignore-unrelated-history");
   command.txn_ops_max = flags.number("max-txn-ops", 1);
   command.rows = flags.number("rows");
   if (command.rows == 0) command.rows = SIZE_MAX;

@@ -31,6 +31,7 @@ struct UndoCommand {
   bool ignores_controller_manager = false;
   bool ignores_encryption_keys = false;
   bool ignores_unknown_deletions = false;
+  bool ignores_unrelated_history = false;
   std::size_t txn_ops_max = 0;
   std::size_t rows = 0;  ///< Of each list.
 

@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 import threading
@@ -20,6 +21,7 @@ from tests.waiting import wait_until
 
 PASSWORD = "pass:word"
 NAMESPACE = "/registry/namespaces/team"
+UNRELATED = "--ignore-unrelated-history"
 LEASE = "/registry/leases/kube-system/kube-controller-manager"
 HOSTILE = b"\x1b[2J\x00\xff\xe2\x80\xae\n" + "größe".encode()
 
@@ -254,13 +256,93 @@ class Undo(unittest.TestCase):
         self.assertEqual(self.state(), before)
         self.assertRegex(self.undo(*flags, "--ignore-unknown-deletions"), "(?s)come back too.*Wrote 100 of 100 keys")
 
-    def test_the_preview_warns_of_a_snapshot_that_is_ahead_of_the_store(self):
+    def replace_cluster(self, token, snapshot=None):
+        """The new cluster has the same URLs, so the token "test" gives it the former ids."""
+        self.server.terminate()
+        shutil.rmtree(self.server.data_directory)
+        if snapshot:
+            subprocess.run([METASTORE, "snapshot", "restore", snapshot, f"--data-dir={self.server.data_directory}",
+                            "--name=m1", f"--initial-advertise-peer-urls={self.server.peer_url}",
+                            f"--initial-cluster-token={token}"], check=True, capture_output=True)
+        self.server.arguments = ["--trace-size=0", "--unsafe-no-fsync", f"--initial-cluster-token={token}"]
+        self.http = HttpClient(self, self.server.start().endpoint)
+
+    def sources(self):
+        """The present state in a snapshot, in the archive, and in an export of the archive."""
+        snapshot, archive, export = self.snapshot(), f"{self.server.directory}/archive", f"{self.server.directory}/x.db"
+        revision = max(int(one["mod_revision"]) for one in self.records())
+        self.server.terminate()
+        subprocess.check_output([METASTORE, "archive", "export", archive, "--to=latest", export])
+        self.http = HttpClient(self, self.server.start().endpoint)
+        return [[f"--from-snapshot={snapshot}"], [f"--from-archive={archive}", f"--revision={revision}"],
+                [f"--from-snapshot={export}"]]
+
+    def start_archiving(self):
+        self.start("--archive-dir=archive")
+        wait_until(lambda: "archived a base" in self.server.log())
+
+    def test_a_source_of_another_cluster_is_written_only_with_a_flag(self):
+        self.start_archiving()
+        self.put("schema", "1")
+        self.put("app/db", "staging")
+        sources = self.sources()
+        for reason, token, keys, compacts in (
+                ("has not reached", "test", [], False),
+                ("app/db has another past", "test", ["schema", "app/db"], False),
+                ("other has another past", "test", ["other", "app/db"], True),
+                ("had other keys", "test", ["app/db", None], False),
+                ("share no member", "production", ["app/db", "app/db"], True),
+                ("share no member", "production", ["schema", "app/db"], True)):
+            self.replace_cluster(token)
+            for key in keys:
+                self.put(key, "1") if key else self.delete("app/db")
+            self.delete("app/db")
+            if compacts:
+                self.compact()
+            for flags in sources:
+                with self.subTest(reason, flags=flags):
+                    out = self.undo("--prefix=app/", *flags, "--apply", status=1)
+                    self.assertRegex(out, rf"(?s){reason}.*m1 \(\w+ at {self.server.peer_url}\).*give {UNRELATED}")
+                    self.assertEqual(self.http.keys("app/"), [])
+        self.undo("--prefix=app/", *sources[0], "--apply", UNRELATED)
+        self.assertEqual(self.state()[b"app/db"], b"staging")
+
+    def test_an_own_source_needs_no_flag_although_no_key_of_its_time_is_left(self):
+        self.start_archiving()
+        self.put("app/db")
+        sources = self.sources()
+        self.delete("app/db")
+        self.compact()
+        for flags in sources:
+            self.assertNotIn("Warning: This cluster", self.undo("--prefix=app/", *flags))
+
+    def test_a_source_from_before_a_restore_needs_no_flag(self):
+        self.start_archiving()
+        self.http.put_all(["app/kept", "app/changed", "app/deleted"], "v")
+        older = shutil.copy(self.snapshot(), self.server.directory + "/older.db")
+        self.put("app/changed", "later")
+        self.delete("app/deleted")
+        self.put("app/lost")
+        sources = self.sources()
+        for token in "test", "restored":
+            self.replace_cluster(token, older)
+            self.ctl("del", "--prefix", "")
+            for flags in *sources, [f"--from-snapshot={older}"]:
+                self.assertNotIn("Warning: This cluster", self.undo("--prefix=app/", *flags))
+        self.undo("--prefix=app/", *sources[0], "--apply")
+        self.assertEqual(self.state(), {b"app/kept": b"v", b"app/changed": b"later", b"app/lost": b"v"})
+
+    def test_many_equal_keys_stand_in_for_a_common_member(self):
         self.start()
-        self.put("app/a")
-        flags = ["--prefix=app/", f"--from-snapshot={self.snapshot()}"]
-        self.assertNotIn("another cluster", self.undo(*flags))
-        self.start()
-        self.assertIn("another cluster", self.undo(*flags))
+        self.http.put_all([f"same/{number}" for number in range(100)])
+        self.put("app/db")
+        snapshot = self.snapshot()
+        self.replace_cluster("other")
+        self.http.put_all([f"same/{number}" for number in range(100)])
+        self.put("app/db")
+        self.delete("app/db")
+        self.compact()
+        self.undo("--prefix=app/", f"--from-snapshot={snapshot}", "--apply")
 
     def test_unknown_deletions_do_not_stop_an_undo_that_revives_nothing(self):
         self.start()
@@ -321,7 +403,7 @@ class Undo(unittest.TestCase):
         self.assertIn("choose one with --history", self.undo("--namespace=team", archive, status=1))
         self.assertIn("another --history than 2", self.undo("--namespace=team", archive, "--history=2", status=1))
         flags = printed_flags(self.undo("--namespace=team", archive, "--history=1"))
-        self.undo("--namespace=team", archive, *flags)
+        self.undo("--namespace=team", archive, *flags, UNRELATED)
         self.assertEqual(self.state(), before | {b"other": b"v"})
 
     def test_an_etcd_that_reports_the_progress_of_a_watch_too_early_is_refused(self):
