@@ -396,7 +396,7 @@ constexpr CommandRow commands[] = {
     {server, "trace", "", "", "Copy or redact a trace of the flight recorder."},
     {server, "trace save", "DIR", "", "Copy the trace of a stopped member into the new directory DIR.", "",
      "PROGRAM trace save incident --data-dir default.metastore", {trace_save, json}},
-    {server, "trace redact", "FROM DIR", "", "Copy a trace without its values and client addresses.",
+    {server, "trace redact", "FROM DIR", "", "Copy a trace without its values, password hashes and client addresses.",
      "Each value is replaced by another one of the same length. Keys are not replaced.",
      "PROGRAM trace redact default.metastore redacted", {json}},
     {server, "wal", "", "", "Inspect a write-ahead log."},

@@ -2,7 +2,10 @@
 
 #include <doctest/doctest.h>
 
+#include "core/base/base64.h"
+#include "core/base/field_codec.h"
 #include "core/replica/driver_test.h"
+#include "core/replica/stored/baseline.h"
 #include "core/replica/stored/state_rows.h"
 #include "recorder/block_reader.h"
 #include "recorder/digest.h"
@@ -338,6 +341,46 @@ TEST_CASE("replacements keep the length and the order of values") {
     REQUIRE((value.empty() || std::exchange(last, redacted(value)) < redacted(value)));
     REQUIRE(last.size() == value.size());
   }
+}
+
+TEST_CASE("a password hash gets the same replacement in requests, entries, baselines, snapshots and anchors") {
+  const auto forms = [](const std::string& hash, Redaction& redaction) {
+    constexpr std::uint64_t proposal_id = std::uint64_t{1} << 63;
+    std::string all;
+    const auto add = [&](auto value) {
+      redaction.apply(value);
+      Encoder out(all);
+      write_value(out, value);
+    };
+    const auto add_entry = [&](const Bytes& command) { add(raft::Entry{.data = command}); };
+    const std::string encoded = encode_base64(hash);
+    for (const kv::Method method : {kv::Method::user_add, kv::Method::user_change_password}) {
+      const Bytes message = kv::encode_without_password({.method = method, .user = "ann", .hash = encoded});
+      add(ClientRequest{RequestId(1), method, message});
+      add_entry(kv::encode_command(proposal_id, method, message.view(), {}));
+    }
+    kv::Applier applier;
+    REQUIRE(applier.accounts().add_user("ann", {hash}).ok());
+    add(*applier.accounts().find_user("ann"));
+    add_entry(kv::encode_cluster_version(proposal_id, "3.7.0", baseline_of(applier, {}).view()));
+    add(SnapshotPart{.rows = small_tables(applier, {}, "3.7.0")});
+    ImageReader reader({}, applier, {}, "3.7.0");
+    reader.forget_state_hash();
+    add(reader);
+    RowWriter rows;
+    put_accounts(rows, applier.accounts());
+    add(rows);
+    Config config;
+    config.root_password_hash = hash;
+    redaction.apply(config);
+    return all + config.root_password_hash;
+  };
+  const std::string hash = "$2a$10$ of a secret";
+  Redaction redaction;
+  Redaction undecided;
+  CHECK(forms(hash, redaction).contains(hash));
+  redaction.decide();
+  CHECK(forms(hash, redaction) == forms(std::string(hash.size(), '\0'), undecided));
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 // Replaces the values in a trace by others of the same length. A first pass over the trace collects them. The
 // replacements keep their order and equality and nothing else, so that comparisons and sorted lists come out as they
-// did. The hosts of clients get numbers in place of their addresses.
+// did. Password hashes are replaced in the same way. The hosts of clients get numbers in place of their addresses.
 #ifndef METASTORE_RECORDER_REDACTION_H_
 #define METASTORE_RECORDER_REDACTION_H_
 
@@ -20,10 +20,13 @@ class Redaction {
   void decide();
   bool is_decided() const { return is_decided_; }
   std::size_t values() const { return values_.size(); }
+  std::size_t password_hashes() const { return password_hashes_.size(); }
   std::size_t hosts() const { return hosts_.size(); }
 
   /// These collect in the first pass, and replace in the second.
-  void apply(Config& config) const { config.is_redacted = config.is_redacted || is_decided_; }
+  void apply(Config& config);
+  void apply(auth::User& user) { replace(Message::password_hash, user.password_hash); }
+  void apply(auth::Accounts& accounts) const;
   void apply(raft::Entry& entry) { in_command(entry.type, entry.data); }
   void apply(Proposal& proposal) { in_command(proposal.type, proposal.command); }
   void apply(ProposalForward& forward) { in_command(forward.type, forward.data); }
@@ -31,7 +34,7 @@ class Redaction {
   void apply(kv::Request& request);
   void apply(SnapshotPart& part);
   void apply(RowWriter& writer);
-  void apply(ImageReader& reader) const;
+  void apply(ImageReader& reader);
   void apply(SnapshotSender::Transfer& transfer) const { transfer.checksum = is_decided_ ? 0 : transfer.checksum; }
   void apply(BackupRead& slice) const;
   void apply(StateHash& state) { in_hash(state.hash); }
@@ -45,17 +48,39 @@ class Redaction {
   void in_address(Bytes& address);
 
  private:
-  enum class Message : std::uint8_t { value, command, put, txn, compare, operation, key_value };
+  enum class Message : std::uint8_t {
+    value,
+    password_hash,
+    base64_hash,
+    rows,
+    command,
+    put,
+    txn,
+    compare,
+    operation,
+    key_value,
+    user,
+    user_add,
+    password_change,
+    cluster_version,
+  };
+  using Replacements = std::map<std::string, std::string, std::less<>>;
 
+  static void decide(Replacements& replacements);
   void in_command(raft::EntryType type, Bytes& data);
   void in_request(kv::Method method, Bytes& message);
-  RowWriter in_rows(BytesView rows);
   void in_hash(std::uint64_t& hash);
   Bytes replaced(Message kind, BytesView bytes, std::size_t skipped = 0);
+  void replace(Message kind, std::string& bytes) { replace(kind, bytes.data(), bytes.size(), 0); }
   void replace(Message kind, char* bytes, std::size_t size, int depth);
+  /// These three return false if the bytes are broken.
+  bool replace_in_base64(char* bytes, std::size_t size);
+  bool replace_in_rows(char* bytes, std::size_t size);
+  bool replace_in_fields(Message kind, char* bytes, std::size_t size, int depth);
 
   bool is_decided_ = false;
-  std::map<std::string, std::string, std::less<>> values_;
+  Replacements values_;
+  Replacements password_hashes_;
   std::map<std::uint64_t, std::uint64_t> hashes_;
   std::map<std::string, std::size_t> hosts_;
 };

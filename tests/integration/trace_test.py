@@ -294,6 +294,26 @@ class OneMember(unittest.TestCase):
         event = re.findall(r"event (\d+): request #\d+: txn", replay(saved, "--print"))[0]
         run(SIMULATOR, "fork", saved, "--at", event, "--seed", "1")
 
+    def test_a_redacted_trace_has_no_password_hash_and_replays(self):
+        (self.folder / "password").write_text("first")
+        server = self.start("--bcrypt-cost=4", f"--initial-root-password-file={self.folder}/password")
+        for name in "ann", "bob":
+            ctl(server, "--user=root:first", "user", "add", f"{name}:word")
+            changed = etcdctl(server.endpoint, "--user=root:first", "user", "passwd", name, "--interactive=false",
+                              stdin="next\n")
+            self.assertEqual(0, changed[0])
+            ctl(server, f"--user={name}:next", "user", "get", name)
+            ctl(server, "--user=root:first", "snapshot", "save", str(self.folder / name))
+            # The next anchor has the users.
+            server.terminate()
+            server.start()
+        saved, redacted = self.save(), self.folder / "redacted"
+        self.assertRegex(run(METASTORE, "trace", "redact", saved, redacted), r"Replaced \d+ hashes of passwords")
+        for start in b"$2a$04$", base64.b64encode(b"$2a$04"):
+            self.assertIn(start, contents(saved))
+            self.assertNotIn(start, contents(redacted))
+        self.assertEqual(last_event(replay(redacted)), last_event(replay(saved)))
+
     def test_no_private_key_or_jwt_is_recorded(self):
         ca = Authority(self.folder)
         ca.issue("server")
