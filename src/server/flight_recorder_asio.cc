@@ -6,6 +6,7 @@
 
 #include <array>
 #include <boost/asio/post.hpp>
+#include <chrono>
 #include <csignal>
 #include <filesystem>
 
@@ -59,18 +60,24 @@ port::StorageStatus FlightRecorder::start(LocalMember& member, storage::PosixFil
   auto files = storage::PosixFiles::open_exclusively(std::filesystem::absolute(path, error));
   if (!files) return files.error();
   files_ = std::move(files).value();
-  if (size == 0U) return recorder::Ring(*files_, data, 0).open({});
-  const port::StorageResult<std::uint64_t> wanted = size ? *size : default_size(*files_, directory);
-  if (!wanted) return wanted.error();
-  const std::uint64_t bytes_max = wanted.value();
   for (const auto& entry : std::filesystem::directory_iterator(path, error)) {
     const std::string name = entry.path().filename();
     const bool is_interrupted_copy = name.starts_with("kept-") && name.contains(".partial-");
     if (is_interrupted_copy) std::filesystem::remove_all(entry, error);
     if (error) return port::StorageError{"cannot remove " + entry.path().string() + ": " + error.message()};
   }
-  if (const auto status = recorder::write_sources(*files_, directory); !status) return status;
   worker_ = std::make_unique<net::WorkerAsio>(loop_, recorder_thread);
+  retention_ = std::min(retention, Duration::max());
+  // The first look is not left to the worker, because a member may fail at once, and keep a new copy.
+  if (retention > Duration()) {
+    expire_.run();
+    expire_.done();
+  }
+  if (size == 0U) return recorder::Ring(*files_, data, 0).open({});
+  const port::StorageResult<std::uint64_t> wanted = size ? *size : default_size(*files_, directory);
+  if (!wanted) return wanted.error();
+  const std::uint64_t bytes_max = wanted.value();
+  if (const auto status = recorder::write_sources(*files_, directory); !status) return status;
   engine_worker_ = directory != nullptr ? &member.checkpointer()->jobs().worker : worker_.get();
   recorder_ = std::make_unique<recorder::Recorder>(
       member.replica(), bytes_max, retention,
@@ -96,6 +103,32 @@ void FlightRecorder::end_turn(Effects& effects) {
   if (!is_corrupt_ || was_corrupt) return;
   causes_.insert("corrupt");
   keep_next();
+}
+
+void FlightRecorder::remove_expired() {
+  namespace fs = std::filesystem;
+  // A new copy may appear, or the clock may be set.
+  next_look_ = retention_ / recorder::ring_files;
+  for (const char* const cause : {"assertion", "crash", "error", "corrupt"}) {
+    const std::string path = kept_path(cause);
+    std::error_code error;
+    const fs::file_time_type kept_at = fs::last_write_time(path, error);
+    if (error) continue;
+    const std::chrono::nanoseconds age = fs::file_time_type::clock::now() - kept_at;
+    if (const Duration left = retention_ - Duration::nanoseconds(age.count()); left > Duration()) {
+      next_look_ = std::min(next_look_, left);
+      continue;
+    }
+    // If the removal is interrupted, the next start completes it.
+    const std::string partial = path + ".partial-expired";
+    fs::rename(path, partial, error);
+    if (!error) fs::remove_all(partial, error);
+    LogLine line{error ? LogLevel::warn : LogLevel::info,
+                 error ? "failed to remove a kept trace" : "removed a kept trace",
+                 {{"reason", "--trace-retention has passed"}, {"path", path}}};
+    if (error) line.fields.push_back({"error", error.message()});
+    log_.log({line});
+  }
 }
 
 void FlightRecorder::await_signal() {

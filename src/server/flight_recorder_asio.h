@@ -1,5 +1,6 @@
 // The flight recorder of a real member: its directory, its thread, and the moments at which the trace is kept. A kept
 // trace is a complete copy in a directory named for its cause. A failure never replaces the copy of an earlier one.
+// The copies of failures are removed after --trace-retention, because no operator may know of them.
 #ifndef METASTORE_SERVER_FLIGHT_RECORDER_ASIO_H_
 #define METASTORE_SERVER_FLIGHT_RECORDER_ASIO_H_
 
@@ -19,11 +20,14 @@
 namespace metastore::server {
 
 /// Must outlive the member's workers. At most one exists.
-class FlightRecorder final : private port::Recorder {
+class FlightRecorder final : private port::Recorder, private port::Task {
  public:
   /// `log` must take lines from any thread.
   FlightRecorder(net::LoopAsio& loop, port::Logger& log) : loop_(loop), log_(log), signals_(loop.context()) {}
-  ~FlightRecorder() override { worker_.reset(); }
+  ~FlightRecorder() override {
+    worker_.reset();
+    loop_.cancel(*this);
+  }
 
   /// Begins to record, before the loop runs. With a size of 0 it removes the ring instead. `data` is null with
   /// --engine=memory. Otherwise `path` may be empty. Without a size, it follows the disk.
@@ -54,6 +58,10 @@ class FlightRecorder final : private port::Recorder {
   void end_turn(Effects& effects) override;
   const port::RecorderCounts& counts() const override { return recorder_->counts(); }
   std::uint64_t held_bytes() const override { return recorder_->held_bytes(); }
+  /// Looks for expired copies, on the worker.
+  void run() override { worker_->submit(expire_); }
+  /// Removes the expired copies of failures, and sets `next_look_`.
+  void remove_expired();
   void await_signal();
   static void on_fatal_signal(int number);
   void finish(const std::string& cause, bool is_kept);
@@ -86,6 +94,9 @@ class FlightRecorder final : private port::Recorder {
   Step records_{[this] { copy_->records = copy_->from.copy_records(copy_->to->files()); },
                 [this] { on_half_copied(); }};
   Step end_{[this] { end_copy(*std::exchange(copy_, std::nullopt)); }, [this] { on_copy_ended(); }};
+  Step expire_{[this] { remove_expired(); }, [this] { loop_.run_at(*this, loop_.now() + next_look_); }};
+  Duration retention_;
+  Duration next_look_;
   bool is_corrupt_ = false;
 };
 

@@ -252,6 +252,39 @@ class OneMember(unittest.TestCase):
             server.start()
             self.assertEqual(keys_in(line["path"]), {"k": "first"})
 
+    def test_a_start_removes_the_kept_traces_of_failures_after_the_retention(self):
+        server = self.start()
+        ring = ring_of(server)
+        failures = {"kept-assertion", "kept-crash", "kept-error", "kept-corrupt"}
+        others = {"kept-signal", "kept-violation", "kept-crash-of-monday"}
+        for flag, days, left in (("--trace-retention=0", 8, failures), ("--trace-retention=168h", 6, failures),
+                                 ("--trace-retention=168h", 8, set()), ("--trace-size=0", 8, set())):
+            server.terminate()
+            for name in failures | others:
+                (ring / name).mkdir(exist_ok=True)
+                (ring / name / "file").touch()
+                os.utime(ring / name, (time.time() - days * 86_400,) * 2)
+            server.arguments.append(flag)
+            server.start()
+            self.assertEqual(left | others, {path.name for path in ring.glob("kept-*")}, flag)
+
+    def test_the_kept_trace_of_a_failure_outlives_a_purge_and_expires_while_the_member_runs(self):
+        server = self.start()
+        kept = ring_of(server) / "kept-corrupt"
+        self.http.call("maintenance/alarm", action="ACTIVATE", memberID=1, alarm="CORRUPT")
+        wait_until(kept.exists)
+        ctl(server, "alarm", "disarm")
+        self.compact()
+        ctl(server, "defrag")
+        self.assertIn("noted 'corrupt'", replay(kept))
+        server.terminate()
+        shutil.rmtree(kept)
+        server.arguments.append("--trace-retention=1s")
+        server.start()
+        self.http.call("maintenance/alarm", action="ACTIVATE", memberID=1, alarm="CORRUPT")
+        wait_until(lambda: "removed a kept trace" in server.log())
+        self.assertEqual([], list(ring_of(server).glob("kept-*")))
+
     def test_a_fatal_error_keeps_the_trace(self):
         server = self.start("--limits=engine_file_bytes_max=1048576")
         with contextlib.suppress(OSError, http.client.HTTPException):
