@@ -144,7 +144,7 @@ std::string line_text(const LogLine& line) {
                               [](auto number) { return std::to_string(number); }};
   std::string text(line.message);
   for (const LogField& field : line.fields) text += " " + std::string(field.key) + "=" + visit(value_text, field.value);
-  return text;
+  return visible(text);
 }
 
 }  // namespace metastore::explain

@@ -1,7 +1,7 @@
 #include "explain/turn_text.h"
 
-#include <ranges>
 #include <set>
+#include <span>
 
 #include "explain/texts.h"
 
@@ -21,6 +21,13 @@ std::string applied_text(const Trail::Command& command) {
 
 }  // namespace
 
+std::string visible_lines(std::string_view lines) {
+  std::string text;
+  for (std::size_t end = 0; (end = lines.find('\n')) != std::string_view::npos; lines.remove_prefix(end + 1))
+    text += visible(lines.substr(0, end)) + "\n";
+  return text + visible(lines);
+}
+
 std::string change_text(const Trail::Change& change) {
   mvcc::RecordFields record;
   ASSERT(mvcc::parse(change.record.view(), record));
@@ -28,7 +35,7 @@ std::string change_text(const Trail::Change& change) {
 }
 
 std::string input_text(const Input& input, const Replica& replica) {
-  std::string text = describe(input);
+  std::string text = visible(describe(input));
   text.erase(0, text.find("] ") + 2);
   const auto from = [&replica](const auth::Caller& caller) {
     return ", from " + client_text(Dialogue::user_of(replica, caller), caller);
@@ -57,11 +64,11 @@ std::string effects_text(Effects effects, const Dialogue& dialogue) {
   std::erase_if(effects.replies, is_decoded);
   std::erase_if(effects.chunks, is_decoded);
   // The URLs of peers come from clients too.
-  const std::string others = describe(effects);
-  for (const auto line : std::views::split(others, '\n')) {
-    if (!line.empty()) lines += visible({line.begin(), line.end()}) + "\n";
+  for (Peer& peer : effects.peers ? std::span(*effects.peers) : std::span<Peer>()) {
+    for (std::string& url : peer.urls) url = visible(url);
   }
-  for (const LogLine& line : effects.log_lines) lines += "log: " + visible(line_text(line)) + "\n";
+  lines += visible_lines(describe(effects));
+  for (const LogLine& line : effects.log_lines) lines += "log: " + line_text(line) + "\n";
   return lines;
 }
 

@@ -13,6 +13,8 @@ namespace metastore::explain {
 std::string input_text(const Input& input, const Replica& replica);
 /// Each line ends with a line break. Requires: the dialogue has seen this turn last.
 std::string effects_text(Effects effects, const Dialogue& dialogue);
+/// Like visible(), but it keeps the line breaks.
+std::string visible_lines(std::string_view lines);
 /// "put a=b" or "delete a".
 std::string change_text(const Trail::Change& change);
 

@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "core/base/field_codec.h"
+#include "core/base/text.h"
 #include "core/raft/state.h"
 #include "core/replica/stored/state_rows.h"
 #include "recorder/redaction.h"
@@ -195,7 +196,7 @@ class BlockReader : public Decoder {
       } else if (name == "held_back_until_" || name == "deadline" || name == "rests_until_") {
         skip<Instant>();
       } else {
-        fail_with("this build has no field " + std::string(name));
+        fail_with("this build has no field " + to_notation(name));
       }
     }
   }

@@ -31,7 +31,7 @@ class Redactor {
   Printed run(const std::string& from) {
     if (const auto status = pass(from); !status) return status.error();
     if (needed_build_)
-      return StorageError{"the trace does not replay with this build", "use the build " + *needed_build_};
+      return StorageError{"the trace does not replay with this build", "use " + recorder::build_text(*needed_build_)};
     redaction_.decide();
     if (const auto status = pass(from); !status) return status.error();
     if (files_ == 0) return StorageError{from + " has no usable anchor"};
@@ -69,7 +69,7 @@ class Redactor {
   StorageStatus learn(Found found, recorder::Playback& playback) {
     if (found == Found::anchor) needed_build_.reset();
     if (found == Found::damage || found == Found::skipped)
-      std::fprintf(stderr, "left out: %s\n", playback.text().c_str());
+      std::fprintf(stderr, "left out: %s\n", to_notation(playback.text()).c_str());
     if (found == Found::turn && playback.turn().is_finished) {
       const Effects effects = playback.step();
       if (recorder::digest_of(effects) == playback.turn().digest) {

@@ -20,6 +20,7 @@ import unittest
 from pathlib import Path
 
 from tests.integration.authority import Authority
+from tests.integration.checker import Checker
 from tests.integration.http_client import HttpClient, b64
 from tests.integration.servers import HOST, Cluster, Server, etcdctl, free_ports
 from tests.integration.switchboard import Switchboard
@@ -346,6 +347,29 @@ class OneMember(unittest.TestCase):
             self.assertIn(start, contents(saved))
             self.assertNotIn(start, contents(redacted))
         self.assertEqual(last_event(replay(redacted)), last_event(replay(saved)))
+
+    def test_each_command_escapes_the_names_in_a_trace(self):
+        name = "m\x1b[2J\x9b\u202e\nforged"
+        server = self.start("--bcrypt-cost=4", name=name)
+        self.http.call("auth/user/add", name=name, password="word")
+        self.http.put_all([name], name)
+        token = self.http.enable_auth("app/")
+        self.http.attempt("auth/authenticate", {"name": name, "password": "wrong"})
+        HttpClient(self, server.endpoint, token).put_all(["app/a"], "v")
+        with Checker(SIMULATOR, server.data_directory, self.folder) as checker:
+            checker.catch_up()
+        saved = self.save()
+        outputs = [checker.log(), checker.metrics_path.read_text()]
+        for words in (["replay", "--print"], ["replay", "-wjson"], ["replay", "--dump"], ["explain", "--elections"],
+                      ["explain", "--key=m", "--prefix"], ["merge", "-o", self.folder / "page.html"],
+                      ["fork", "--at=1", "--seed=1", "--print"], ["shrink", "-o", self.folder / "bug.txt"]):
+            done = subprocess.run([SIMULATOR, *words, saved], capture_output=True, text=True, check=False)
+            self.assertEqual(2 if words[0] == "shrink" else 0, done.returncode, done.stderr)
+            outputs.append(done.stdout + done.stderr)
+        for output in outputs:
+            self.assertNotRegex(output, "[\x1b\x9b\u202e]|\nforged")
+        self.assertIn(r"member=m\x1b[2J\xc2\x9b\xe2\x80\xae\x0aforged ", replay(saved))
+        self.assertEqual(name, json.loads(replay(saved, "-wjson"))["member"])
 
     def test_no_private_key_or_jwt_is_recorded(self):
         ca = Authority(self.folder)

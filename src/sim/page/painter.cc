@@ -92,8 +92,7 @@ void Painter::draw_turn(const explain::Scene& scene) {
     if (const auto* gone = get_if<PeerUnreachable>(&input.event)) link(gone->peer, " is refused by ");
   }
   diagram_.on_effects(scene.trace, *scene.effects);
-  for (const LogLine& line : scene.effects->log_lines)
-    diagram_.add(lane, MarkKind::note, explain::visible(explain::line_text(line)));
+  for (const LogLine& line : scene.effects->log_lines) diagram_.add(lane, MarkKind::note, explain::line_text(line));
   draw_requests(scene, recordings_[scene.trace]);
 }
 

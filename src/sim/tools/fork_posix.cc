@@ -1,6 +1,7 @@
 // `fork`: replays a trace up to a moment, and lets the simulator go on from there.
 #include <chrono>
 
+#include "explain/turn_text.h"
 #include "sim/plan/origin.h"
 #include "sim/tools/commands_posix.h"
 #include "sim/tools/named_run_posix.h"
@@ -75,11 +76,13 @@ int run_fork(const Options& options) {
   }
   if (!options.output_path.empty()) return write_report(options, run);
   begin(simulation, run);
-  while (simulation.step()) std::fputs(simulation.take_trace().c_str(), stdout);
-  std::fputs(simulation.take_trace().c_str(), stdout);
+  const auto print_trace = [&] { std::fputs(explain::visible_lines(simulation.take_trace()).c_str(), stdout); };
+  while (simulation.step()) print_trace();
+  print_trace();
   const Report report = simulation.report();
   const auto wall = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - began);
-  print_result(report.violation ? fail_text(options, *report.violation) : pass_text(options, report, wall.count()));
+  print_result(report.violation ? explain::visible_lines(fail_text(options, *report.violation))
+                                : pass_text(options, report, wall.count()));
   return report.violation ? 1 : 0;
 }
 

@@ -33,7 +33,7 @@ std::unique_ptr<Replayer> Replayer::open(const std::string& path, const Options&
                                          const recorder::PlaybackMode& mode) {
   auto playback = recorder::Playback::open(path, mode);
   if (!playback) {
-    print_error(playback.error().message());
+    print_error(explain::visible(playback.error().message()));
     return nullptr;
   }
   auto replayer = std::make_unique<Replayer>();
@@ -52,13 +52,14 @@ Replayer::Found Replayer::next() {
     dialogue_.on_anchor(*playback_->replica(), {wall_now(), playback_->now(), playback_->events()});
     begin_checking();
   }
-  if (found == Found::note) say("the member noted '" + playback_->text() + "': " + place());
+  const auto text = [this] { return explain::visible(playback_->text()); };
+  if (found == Found::note) say("the member noted '" + text() + "': " + place());
   if (found == Found::cut) say("the turns end without a note, by a kill, a gap or a snapshot: " + place());
   if ((found == Found::skipped || found == Found::damage) && !options_.follows) omissions_.push_back(playback_->text());
-  if (found == Found::skipped) say("skipped " + playback_->text());
+  if (found == Found::skipped) say("skipped " + text());
   if (found == Found::damage) {
     ++damages_;
-    say("damage after event " + std::to_string(event_) + ": " + playback_->text());
+    say("damage after event " + std::to_string(event_) + ": " + text());
   }
   return found;
 }
@@ -105,6 +106,7 @@ void Replayer::check(const Effects& effects, const explain::TracePoint& first) {
   finding_ = oracles_->on_turn(playback_->turn().inputs, effects, first);
   if (finding_ || !oracles_->status()) end_checking();
   if (!finding_) return;
+  finding_->text = explain::visible_lines(finding_->text);
   const std::string event = std::to_string(event_);
   say("violation of " + oracle_text(finding_->oracle) + " on " + explain::shown(playback_->head().name) + " at " +
       explain::wall_text(playback_->wall_now()) + ", event " + event + ":\n  " + finding_->text +
@@ -131,7 +133,7 @@ std::string Replayer::why_not_compared() const {
 void Replayer::say_anchor() {
   const recorder::TraceHead& head = playback_->head();
   if (!began_) began_ = head.wall_now;
-  say("anchor of " + head.name + " (" + raft::describe(head.member) + "), run " +
+  say("anchor of " + explain::visible(head.name) + " (" + raft::describe(head.member) + "), run " +
       std::to_string(head.incarnation.value()) + ", revision " + std::to_string(head.revision.value()) + ", " +
       explain::wall_text(head.wall_now) + (playback_->replica()->config().is_redacted ? ", redacted" : ""));
   if (head.build == recorder::build_id()) return;
@@ -187,7 +189,10 @@ ResultLine Replayer::placed_verdict() const {
 }
 
 ResultLine Replayer::with_place(ResultLine line, const Place& place) const {
-  line.word("member", playback_->head().name).count("turns", place.turns).count("event", place.event);
+  const std::string& name = playback_->head().name;
+  line.detail("member", name, " member=" + explain::visible(name))
+      .count("turns", place.turns)
+      .count("event", place.event);
   return line.word("at", seconds_text(Instant() + std::max(place.elapsed, Duration())));
 }
 
@@ -200,7 +205,7 @@ void Replayer::say(const std::string& line) const {
 }
 
 void Replayer::print(std::string_view lines) const {
-  const std::string prefix = explain::wall_text(wall_now()) + " " + playback_->head().name + " > ";
+  const std::string prefix = explain::wall_text(wall_now()) + " " + explain::visible(playback_->head().name) + " > ";
   while (!lines.empty()) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
     lines.remove_prefix(std::min(lines.size(), line.size() + 1));

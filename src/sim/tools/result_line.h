@@ -33,7 +33,7 @@ struct ResultLine {
   std::string render(const Options& options) const { return options.writes_json ? json.line() : text + "\n"; }
 
   std::string text;
-  JsonText json;
+  JsonText json{JsonStyle::visible};
 };
 
 }  // namespace metastore::sim
