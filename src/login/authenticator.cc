@@ -31,6 +31,20 @@ std::string draw_letters(port::Loop& loop) {
   return draw_symbols(loop, 52, [](std::uint64_t n) { return static_cast<char>(n < 26 ? 'a' + n : 'A' + n - 26); });
 }
 
+/// A login without a hash is checked against this hash, and fails with either result. Each stored hash names its own
+/// cost, which need not be today's --bcrypt-cost.
+std::string stand_in_hash(const auth::Accounts& accounts) {
+  for (const auto& [name, user] : accounts.users()) {
+    if (!user.password_hash.empty()) return user.password_hash;
+  }
+  return "";
+}
+
+ErrorCode failed_check_error(const auth::Accounts& accounts, BytesView name) {
+  const auth::User* const user = accounts.find_user(name);
+  return user != nullptr && user->has_no_password ? ErrorCode::no_password_user : ErrorCode::auth_failed;
+}
+
 }  // namespace
 
 Authenticator::Authenticator(const LoginOptions& options, const Limits& limits, CryptoPorts crypto, port::Loop& loop,
@@ -108,10 +122,9 @@ void Authenticator::check_locally(RequestId id, const Login& login) {
   const auth::Accounts& accounts = host_->replica().accounts();
   const auth::User* const user = accounts.find_user(login.user);
   if (!accounts.is_enabled()) return answer_locally(id, login, ErrorCode::auth_not_enabled);
-  if (user == nullptr) return answer_locally(id, login, ErrorCode::auth_failed);
-  if (user->has_no_password) return answer_locally(id, login, ErrorCode::no_password_user);
-  if (login.check.auth_revision == accounts.revision()) return answer_locally(id, login, std::nullopt);
-  check({{.id = id, .hash = user->password_hash, .auth_revision = accounts.revision()}});
+  const std::string hash = user == nullptr || user->has_no_password ? "" : user->password_hash;
+  if (!hash.empty() && login.check.auth_revision == accounts.revision()) return answer_locally(id, login, std::nullopt);
+  check({{.id = id, .hash = hash, .auth_revision = accounts.revision()}});
 }
 
 void Authenticator::answer_locally(RequestId id, const Login& login, std::optional<ErrorCode> error) {
@@ -149,11 +162,13 @@ void Authenticator::check(std::vector<PasswordCheck> checks) {
     Login& login = found->second;
     login.check = asked;
     login.is_signing = false;
-    login.work = hashes_.sha256(check_key_ + hashes_.sha256(asked.hash) + login.password);
+    // Missing users must not share a job, because existing users never do.
+    login.work = hashes_.sha256(check_key_ + hashes_.sha256(login.user) + hashes_.sha256(asked.hash) + login.password);
     if (passed_.contains(login.work)) {
       on_matched(asked.id, login);
     } else if (queue_.has(login.work) || has_room()) {
-      queue_.add(login.work, CheckPassword{login.password, asked.hash}, asked.id);
+      const std::string hash = asked.hash.empty() ? stand_in_hash(host_->replica().accounts()) : asked.hash;
+      queue_.add(login.work, CheckPassword{login.password, hash}, asked.id);
     } else {
       report(login, ErrorCode::too_many_requests);
     }
@@ -170,8 +185,9 @@ void Authenticator::run() {
       const auto found = logins_.find(id);
       if (found == logins_.end()) continue;
       Login& login = found->second;
-      if (!result.has_value()) {
-        report(login, login.is_signing ? ErrorCode::verify_only : ErrorCode::auth_failed);
+      if (!result.has_value() || login.check.hash.empty()) {
+        report(login,
+               login.is_signing ? ErrorCode::verify_only : failed_check_error(host_->replica().accounts(), login.user));
       } else if (login.is_signing) {
         login.token = *result;
         report(login, std::nullopt);

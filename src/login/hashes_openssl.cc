@@ -37,8 +37,13 @@ std::string HashesOpenssl::hash_password(const std::string& password, BytesView 
 
 bool HashesOpenssl::matches(const std::string& password, const std::string& hash) const {
   // libcrypt also knows weaker methods, and would end the password at a zero byte.
-  if (!hash.starts_with("$2") || password.contains('\0')) return false;
-  const std::string computed = crypt_with(password, hash.c_str());
+  if (password.contains('\0')) return false;
+  const std::string computed = hash.starts_with("$2") ? crypt_with(password, hash.c_str()) : "";
+  if (computed.empty()) {
+    // A client may have stored any text as a hash. A quick refusal would reveal that its user exists.
+    hash_password("", "any sixteen byte");
+    return false;
+  }
   return computed.size() == hash.size() && CRYPTO_memcmp(computed.data(), hash.data(), hash.size()) == 0;
 }
 

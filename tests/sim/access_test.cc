@@ -24,10 +24,12 @@ struct CountedHashes final : port::Hashes {
   }
   bool matches(const std::string& password, const std::string& hash) const override {
     ++checks;
+    last_hash = hash;
     return real.matches(password, hash);
   }
   CryptoSim real;
   mutable int checks = 0;
+  mutable std::string last_hash;
 };
 
 const port::Credentials root_certificate{.common_name = "root"};
@@ -119,12 +121,13 @@ class LoneMember final : port::ClientExecutor, port::Observer, port::Supervisor,
   std::map<RequestId, Ending> endings_;
 };
 
-DrawnCall about_root(kv::Method method, BytesView second) {
+DrawnCall about_user(BytesView user, kv::Method method, BytesView second) {
   return {method, kv::build_message([&](auto& out) {
-            out.text(1, "root");
+            out.text(1, user);
             out.text(2, second);
           })};
 }
+DrawnCall about_root(kv::Method method, BytesView second) { return about_user("root", method, second); }
 
 void enable(LoneMember& member) {
   REQUIRE(member.call(about_root(kv::Method::user_add, "first secret")).index() == 0);
@@ -203,6 +206,37 @@ TEST_CASE("a thousand equal logins cost one check, and a changed password never 
   CHECK(member.hashes.checks == 2);
   REQUIRE(member.call(about_root(kv::Method::user_change_password, "second secret")).index() == 0);
   CHECK(get_as<ErrorCode>(member.call(login)) == ErrorCode::auth_failed);
+}
+
+TEST_CASE("a failed login costs one check against a stored hash, whether its user exists or not") {
+  using enum kv::Method;
+  LoneMember member;
+  enable(member);
+  const Bytes without_password =
+      kv::encode_without_password({.method = user_add, .user = "bare", .has_no_password = true});
+  REQUIRE(member.call({user_add, without_password}).index() == 0);
+  REQUIRE(member.call(about_user("emptied", user_add, "word")).index() == 0);
+  REQUIRE(member.call(about_user("emptied", user_change_password, "")).index() == 0);
+  // The member now remembers that this password is right for the only stored hash.
+  REQUIRE(member.call(about_root(authenticate, "first secret")).index() == 0);
+  const std::string stored_hash = member.hashes.last_hash;
+  for (const port::Credentials& credentials : {port::Credentials{}, port::Credentials{.is_local = true}}) {
+    for (const BytesView user : {"root", "missing", "bare", "emptied"}) {
+      for (const BytesView password : {"wrong", "", "first secret", "first secret"}) {
+        if (user == "root" && password == "first secret") continue;
+        member.hashes.checks = 0;
+        CHECK(get_as<ErrorCode>(member.call(about_user(user, authenticate, password), credentials)) ==
+              (user == "bare" ? ErrorCode::no_password_user : ErrorCode::auth_failed));
+        CHECK(member.hashes.checks == 1);
+        CHECK(member.hashes.last_hash == stored_hash);
+      }
+    }
+  }
+  member.hashes.checks = 0;
+  const RequestId first = member.start(about_user("missing", authenticate, "wrong"), {});
+  member.call(about_user("missing too", authenticate, "wrong"));
+  member.finish(first);
+  CHECK(member.hashes.checks == 2);
 }
 
 TEST_CASE("password checks beyond the limit are refused, and those of logins that timed out are dropped") {

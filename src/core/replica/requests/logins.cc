@@ -16,10 +16,10 @@ void Logins::begin(Waiting::Key key, BytesView user, Effects& effects) {
 void Logins::check(Waiting::Key key, Effects& effects) {
   const auth::Accounts& accounts = state_.accounts();
   if (!accounts.is_enabled()) return refuse(key, ErrorCode::auth_not_enabled, effects);
+  // No password matches the empty hash. It is still checked, because a quick refusal would reveal which users exist.
   const auth::User* user = accounts.find_user(users_[key]);
-  if (user == nullptr) return refuse(key, ErrorCode::auth_failed, effects);
-  if (user->has_no_password) return refuse(key, ErrorCode::no_password_user, effects);
-  effects.password_checks.push_back({*calls_.waiting.find(key), key, user->password_hash, accounts.revision()});
+  const std::string hash = user == nullptr || user->has_no_password ? "" : user->password_hash;
+  effects.password_checks.push_back({*calls_.waiting.find(key), key, hash, accounts.revision()});
 }
 
 void Logins::on_checked(Instant now, const PasswordChecked& checked, Effects& effects) {
