@@ -255,6 +255,11 @@ class Server {
                     "the root password begins or ends with a space, which a login must have too",
                     {{"path", path}}}});
     }
+    if (has_hidden_characters(trimmed(root_password_))) {
+      logger_.log({{LogLevel::warn,
+                    "the root password has a no-break space or an invisible character, which a login must have too",
+                    {{"path", path}}}});
+    }
     return parsed ? parsed : "--initial-root-password-file: " + path + " " + parsed.error();
   }
 

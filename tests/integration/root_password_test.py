@@ -95,6 +95,18 @@ class RootPassword(unittest.TestCase):
             self.assertTrue(self.logs_in(member, "word "))
             self.assertIn("ends with a space", member.log())
 
+    def test_invisible_characters_stay_in_the_password_and_get_a_warning(self):
+        for word in "word\u00a0", "a\u00a0word", "\u3000word", "wo\u200brd", "a\tword", "a w\u00f6rd":
+            with self.subTest(word), Server(METASTORE, self.flags(word.encode())) as member:
+                self.assertTrue(self.logs_in(member, word))
+                self.assertEqual(word != "a w\u00f6rd", "which a login must have too" in member.log())
+
+    def test_blank_lines_are_ignored(self):
+        for content in "word\n  ", "word\r\n \t\r\n\r\n", "\n \nword\n", "word\n\u00a0\n":
+            with self.subTest(content), Server(METASTORE, self.flags(content.encode())) as member:
+                self.assertTrue(self.logs_in(member, "word"))
+                self.assertNotIn("which a login must have too", member.log())
+
     def test_each_form_of_a_dropped_password_refuses_a_new_cluster_and_its_preflight(self):
         flag = ["--initial-root-password-file="]
         variables = [{"METASTORE_INITIAL_ROOT_PASSWORD_FILE": ""}, {"METASTORE_INITIAL_ROOT_PASSWORD": "hidden"},
@@ -128,5 +140,5 @@ class RootPassword(unittest.TestCase):
             with Server(METASTORE, self.flags("a w\u00f6rd\r\n".encode(encoding))) as member:
                 self.assertTrue(self.logs_in(member, "a w\u00f6rd"), encoding)
         for content, words in ((b"\n", "is empty"), (b"a\nb", "one line"), (b"a" * 73, "72 bytes"), (b"p\xff", "UTF-8"),
-                               (b"\xff\xfep", "UTF-8"), (b"p\0w\0", "byte-order mark")):
+                               (b"\xff\xfep", "UTF-8"), (b"p\0w\0", "byte-order mark"), (b" \n ", "is empty")):
             self.assertRaisesRegex(AssertionError, words, Server(METASTORE, self.flags(content)).__enter__)

@@ -10,18 +10,41 @@
 #include "core/base/utf8.h"
 
 namespace metastore::server {
+namespace {
+
+bool leaves_mark(const Character& character) {
+  constexpr std::uint32_t ideographic_space = 0x3000;
+  return character.is_visible() && character.code != ' ' && character.code != ideographic_space;
+}
+
+bool is_blank_line(std::string_view line) {
+  for (; !line.empty(); line.remove_prefix(first_character(line).size)) {
+    if (leaves_mark(first_character(line))) return false;
+  }
+  return true;
+}
+
+}  // namespace
 
 Status<std::string> read_password(std::string_view saved, std::string& password) {
   std::optional<std::string> decoded = decode_saved_text(saved);
   if (!decoded || !is_utf8(*decoded)) return std::string("is not valid text; save it as UTF-8");
-  std::string& text = *decoded;
-  text.erase(text.find_last_not_of("\r\n") + 1);
-  if (trimmed(text).empty()) return std::string("is empty");
-  if (text.find_first_of(std::string_view("\r\n\0", 3)) != std::string::npos)
+  std::ranges::replace(*decoded, '\r', '\n');
+  std::vector<std::string_view> lines = split(*decoded, '\n');
+  if (lines.size() > 1) std::erase_if(lines, is_blank_line);
+  if (lines.size() > 1 || decoded->contains('\0'))
     return std::string("must have one line of text, in UTF-8 or with a byte-order mark");
-  if (text.size() > 72) return std::string("has more than the 72 bytes that a password may have");
-  password = std::move(text);
+  if (lines.empty() || trimmed(lines[0]).empty()) return std::string("is empty");
+  if (lines[0].size() > 72) return std::string("has more than the 72 bytes that a password may have");
+  password = lines[0];
   return Done{};
+}
+
+bool has_hidden_characters(std::string_view password) {
+  for (; !password.empty(); password.remove_prefix(first_character(password).size)) {
+    if (password[0] != ' ' && !leaves_mark(first_character(password))) return true;
+  }
+  return false;
 }
 
 Result<AuthPlan, std::string> auth_of(const Flags& flags, std::vector<std::string>& warnings) {

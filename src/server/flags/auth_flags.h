@@ -26,8 +26,10 @@ struct AuthPlan {
   std::string root_password_file;
 };
 
-/// The password in such a file, without a byte order mark and line ends. Errors: a clause about the file.
+/// The password in such a file, without a byte order mark, line ends and blank lines. Errors: a clause about the file.
 Status<std::string> read_password(std::string_view saved, std::string& password);
+/// Whether it has an invisible character, or a space that is not ASCII's. A person who reads it would not type those.
+bool has_hidden_characters(std::string_view password);
 
 /// Adds to `warnings` what it ignores. Errors: a sentence that says what to change.
 Result<AuthPlan, std::string> auth_of(const Flags& flags, std::vector<std::string>& warnings);
