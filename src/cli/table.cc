@@ -414,6 +414,8 @@ constexpr CommandRow commands[] = {
     {server, "pod remove", "PATH", "", "Delete a backup, a kept trace, or files that were put aside.",
      "A backup's name ends in .db. Its mark and its unfinished downloads can be deleted too.",
      "PROGRAM pod remove data.former-1", {json}},
+    {server, "pod auth", "DIR", "", "Say whether authentication is on in a member's data directory.",
+     "The member may be running. The answer can be a few seconds old.", "PROGRAM pod auth default.metastore", {json}},
     {server, "pod replace", "DIR", "", "Rename a stopped member's DIR to DIR.former-N, and DIR.restoring to DIR.", "",
      "PROGRAM pod replace data", {json}},
     {server, "pod keep-trace", "PID DIR", "", "Make a running member copy its trace DIR to DIR/kept-signal, and wait.",

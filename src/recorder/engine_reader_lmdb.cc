@@ -49,7 +49,11 @@ bool receive_message(int socket, std::string& message) {
 class RowsRequest final : private port::RowVisitor {
  public:
   explicit RowsRequest(BytesView request)
-      : in_(request), path_(in_.bytes()), bytes_(in_.u64()), wants_outlines_(in_.boolean()) {}
+      : in_(request),
+        path_(in_.bytes()),
+        table_(static_cast<Table>(in_.u64())),
+        bytes_(in_.u64()),
+        wants_outlines_(in_.boolean()) {}
 
   std::string answer() {
     const port::StorageStatus status = read();
@@ -72,7 +76,7 @@ class RowsRequest final : private port::RowVisitor {
     while (!in_.at_end()) {
       first_key_ = in_.bytes();
       storage::Summary found;
-      if (const auto status = rows.read(Table::records, found, all.value(), *this); !status) return status;
+      if (const auto status = rows.read(table_, found, all.value(), *this); !status) return status;
     }
     MDB_envinfo now{};
     code = ::mdb_env_info(environment.value()->get(), &now);
@@ -94,6 +98,7 @@ class RowsRequest final : private port::RowVisitor {
 
   Decoder in_;
   const std::string path_;
+  const Table table_;
   const std::uint64_t bytes_;
   const bool wants_outlines_;
   BytesView first_key_;
@@ -138,11 +143,13 @@ void EngineReader::end_child() {
   child_ = -1;
 }
 
-port::StorageResult<std::string> EngineReader::ask(const std::string& path, std::span<const std::string> keys,
-                                                   std::uint64_t bytes, bool wants_outlines) {
+port::StorageResult<std::string> EngineReader::ask(const std::string& path, Table table,
+                                                   std::span<const std::string> keys, std::uint64_t bytes,
+                                                   bool wants_outlines) {
   std::string request;
   Encoder out(request);
   out.bytes(BytesView(path));
+  out.u64(static_cast<std::uint64_t>(table));
   out.u64(bytes);
   out.boolean(wants_outlines);
   for (const BytesView key : keys) out.bytes(key);
@@ -161,7 +168,7 @@ port::StorageResult<std::string> EngineReader::ask(const std::string& path, std:
 
 port::StorageStatus EngineReader::read(const std::string& path, port::RowVisitor& visitor) {
   for (std::string next_key;;) {
-    const auto rows = ask(path, {&next_key, 1}, slice_bytes, visitor.wants_outlines());
+    const auto rows = ask(path, Table::records, {&next_key, 1}, slice_bytes, visitor.wants_outlines());
     if (!rows) return rows.error();
     if (rows.value().empty()) return Done{};
     for (Decoder in(rows.value()); !in.at_end();) {
@@ -173,8 +180,8 @@ port::StorageStatus EngineReader::read(const std::string& path, port::RowVisitor
 }
 
 port::StorageStatus EngineReader::find(const std::string& path, std::span<const std::string> keys,
-                                       port::RowVisitor& visitor) {
-  const auto rows = ask(path, keys, 0, false);
+                                       port::RowVisitor& visitor, Table table) {
+  const auto rows = ask(path, table, keys, 0, false);
   if (!rows) return rows.error();
   for (Decoder in(rows.value()); !in.at_end();) {
     const BytesView key = in.bytes();

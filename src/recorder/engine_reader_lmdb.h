@@ -25,15 +25,16 @@ class EngineReader {
   /// Passes all records to `visitor`, in slices. Later slices may show a later state of the file.
   port::StorageStatus read(const std::string& path, port::RowVisitor& visitor);
   /// Passes the whole rows of these keys to `visitor`. In place of a key without a row, it passes the next row.
-  port::StorageStatus find(const std::string& path, std::span<const std::string> keys, port::RowVisitor& visitor);
+  port::StorageStatus find(const std::string& path, std::span<const std::string> keys, port::RowVisitor& visitor,
+                           Table table = Table::records);
 
   /// What one request should read. It takes about a millisecond from the page cache.
   static constexpr std::uint64_t slice_bytes = 1 << 20;
 
  private:
   /// From each key on: the rows up to `bytes`, and at least one. Returns their keys and values, encoded.
-  port::StorageResult<std::string> ask(const std::string& path, std::span<const std::string> keys, std::uint64_t bytes,
-                                       bool wants_outlines);
+  port::StorageResult<std::string> ask(const std::string& path, Table table, std::span<const std::string> keys,
+                                       std::uint64_t bytes, bool wants_outlines);
   void end_child();
 
   pid_t child_ = -1;

@@ -13,6 +13,10 @@
 #include <vector>
 
 #include "cli/values.h"
+#include "core/replica/stored/image.h"
+#include "core/replica/stored/state_rows.h"
+#include "recorder/engine_reader_lmdb.h"
+#include "storage/each_row.h"
 #include "storage/identity.h"
 #include "storage/posix/file_posix.h"
 #include "storage/posix/files_posix.h"
@@ -62,7 +66,9 @@ StorageStatus list_files(const Operands& operands, bool as_json) {
 }
 
 StorageStatus remove_leftover(const Operands& operands, bool as_json) {
-  constexpr std::array marks = {".former-", ".restoring", ".damaged-", ".outdated-", ".removed-", "kept-"};
+  // ".etcd-" alone could be in the name of a data directory.
+  constexpr std::array marks = {".former-",   ".restoring",     ".damaged-",  ".outdated-", ".removed-",    "kept-",
+                                "snap.etcd-", "reverted.etcd-", ".wal.etcd-", ".tmp.etcd-", ".broken.etcd-"};
   const std::string name = fs::path(operands[0]).filename();
   const auto has = [&](const char* mark) { return name.contains(mark); };
   std::error_code error;
@@ -75,6 +81,22 @@ StorageStatus remove_leftover(const Operands& operands, bool as_json) {
   if (error) return StorageError{"cannot remove " + operands[0] + ": " + error.message()};
   print(as_json,
         {"Files and directories removed: " + std::to_string(count) + "\n", JsonText().number("removed", count)});
+  return Done{};
+}
+
+/// Reads the last checkpoint, so it needs no login, no quorum and no running member.
+StorageStatus show_authentication(const Operands& operands, bool as_json) {
+  const std::string path = storage::path_in(operands[0], storage::engine_file);
+  const std::string keys[] = {std::string(row_keys::auth)};
+  Image image;
+  storage::EachRow take([&](BytesView key, BytesView value) -> StorageStatus {
+    if (key != row_keys::auth || image.take(Table::state, key, value)) return Done{};
+    return StorageError{path + " is damaged"};
+  });
+  if (const auto status = recorder::EngineReader().find(path, keys, take, Table::state); !status) return status;
+  const bool is_on = image.applier->accounts().is_enabled();
+  print(as_json,
+        {is_on ? "Authentication is on.\n" : "Authentication is off.\n", JsonText().flag("authentication", is_on)});
   return Done{};
 }
 
@@ -144,6 +166,7 @@ StorageStatus run_verb(const cli::Arguments& arguments) {
   if (verb == "list") return list_files(operands, arguments.writes_json());
   if (verb == "read" || verb == "write") return transfer(operands[0], verb == "write");
   if (verb == "remove") return remove_leftover(operands, arguments.writes_json());
+  if (verb == "auth") return show_authentication(operands, arguments.writes_json());
   if (verb == "replace") return replace_data(operands, arguments.writes_json());
   if (verb == "keep-trace") return keep_trace(operands);
   if (verb == "sleep") return sleep_for(operands[0]);

@@ -7,6 +7,7 @@ from pathlib import Path
 
 from tests.integration.servers import Server, etcdctl
 from tests.options import METASTORE
+from tests.waiting import wait_until
 
 
 class PodCommands(unittest.TestCase):
@@ -58,6 +59,33 @@ class PodCommands(unittest.TestCase):
         (self.folder / "directory.db").mkdir()
         for path in "directory.db", "data/member/snap/db", "data/member/db/data.mdb":
             self.metastore(f"pod remove {path}", status=1)
+
+    def test_the_files_that_a_conversion_has_kept_are_removed(self):
+        self.member.terminate()
+        self.metastore("revert --data-dir data --etcd-version 3.6")
+        self.member.start()
+        kept = [path.relative_to(self.folder) for path in self.folder.glob("data/**/*.etcd-1")]
+        self.assertIn(Path("data/member/snap.etcd-1"), kept)
+        for path in kept:
+            self.metastore(f"pod remove {path}")
+        self.assertEqual([], list(self.folder.glob("data/**/*.etcd-*")))
+        (self.folder / "name.etcd-0").mkdir()
+        self.metastore("pod remove name.etcd-0", status=1)
+
+    def test_the_files_of_a_member_show_whether_authentication_is_on(self):
+        self.assertEqual(b"Authentication is off.\n", self.metastore("pod auth data"))
+        for line in "user add root:word", "auth enable":
+            self.assertEqual(0, etcdctl(self.member.endpoint, *line.split())[0])
+        wait_until(lambda: self.metastore("pod auth data -wjson") == b'{"authentication":true}\n')
+        self.member.kill()
+        self.assertEqual(b"Authentication is on.\n", self.metastore("pod auth data"))
+        self.member.start()
+        self.assertEqual(0, etcdctl(self.member.endpoint, "--user=root:word", "auth", "disable")[0])
+        wait_until(lambda: self.metastore("pod auth data") == b"Authentication is off.\n")
+        self.member.terminate()
+        os.truncate(self.folder / "data/member/db/data.mdb", 5000)
+        for path in "data", "missing":
+            self.metastore(f"pod auth {path}", status=1)
 
     def test_each_request_for_a_trace_gets_a_new_copy(self):
         for value in "the first value", "the second value":
