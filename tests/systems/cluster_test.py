@@ -170,7 +170,7 @@ class Chart(unittest.TestCase):
                 step()
                 self.assertIn("kept", self.etcdctl("get key"))
 
-    def test_the_chart_of_0_9_upgrades(self):
+    def test_the_chart_of_0_10_upgrades(self):
         self.begin("upgraded")
         run("git", "-C", ROOT, "archive", "-o", f"{WORK}/chart.tar", "208c840:packaging/helm")
         run("tar", "xf", "chart.tar")
