@@ -118,7 +118,9 @@ def setUpModule():
 
     libraries = re.findall(r"(/\S+) \(0x", subprocess.run(["ldd", METASTORE, SIMULATOR], capture_output=True,
                                                            text=True).stdout)
-    files = {METASTORE: ENTRYPOINT, SIMULATOR: ENTRYPOINT + "-sim", **{library: library for library in libraries}}
+    # The image lacks the loader's cache, so the loader finds libraries only in its default directories.
+    files = {METASTORE: ENTRYPOINT, SIMULATOR: ENTRYPOINT + "-sim",
+             **{path: path if "/ld-" in path else f"/usr/lib/{Path(path).name}" for path in libraries}}
     for source, target in files.items():
         run("install", "-D", source, f"{WORK}/image{target}")
     run("install", "-d", WORK / "image/proc", WORK / "image/etc", WORK / "image/sys/fs/cgroup")
