@@ -26,12 +26,10 @@ DATA = "/var/lib/metastore/data"
 BACKUPS = "/backups"
 SCRATCH = "/scratch"
 SNAPSHOT = f"{SCRATCH}/snapshot.db"
-RESTORED_REVISION = "metastore/restored-revision"
 # While the config map has this annotation, the chart refuses an upgrade.
 RESTORE_UNFINISHED = "metastore/restore-unfinished"
-REVISION_BUMP = 1_000_000_000
-OPEN_WARNING = """WARNING: authentication is off in this backup, so everyone is served, in spite of rootPassword.
-To enable it, run these commands, and enter the password of the secret. The first fails if root exists:
+OPEN_WARNING = """WARNING: authentication is off in this backup, so everyone is served. To enable it, run these
+commands. With rootPassword, enter the password of that secret. The first command fails if root exists:
   etcdctl user add root
   etcdctl user passwd root
   etcdctl user grant-role root root
@@ -135,8 +133,8 @@ class Release:
         patch = {"metadata": {"managedFields": [owner for owner in owners if owner.get("subresource") != "scale"]}}
         self.kubectl("patch", f"statefulset/{self.name}", "--type=merge", f"--patch={json.dumps(patch)}")
 
-    def annotate(self, *changes: str) -> None:
-        self.kubectl("annotate", f"configmap/{self.name}", "--overwrite", *changes)
+    def annotate(self, change: str) -> None:
+        self.kubectl("annotate", f"configmap/{self.name}", "--overwrite", change)
 
     def how_to_start(self, is_restore_unfinished: bool) -> str:
         if is_restore_unfinished:
@@ -245,6 +243,28 @@ class Container:
                     raise Failure(f"the download of {path}/{name} is incomplete")
 
 
+def check_image(job: Container) -> None:
+    """An older image only adds a billion to the file's revision, so a second restore would repeat revisions."""
+    version = re.search(r"metastore Version: (\d+)\.(\d+)", job.run("--version", stdout=subprocess.PIPE).decode())
+    if not version or (int(version[1]), int(version[2])) < (0, 11):
+        raise Failure("an image before 0.11 can repeat revisions after a restore; use the incident.py of its version, "
+                      "or give a --bump-revision that leads beyond all revisions that clients have seen")
+
+
+def why_authenticated(release: Release, jobs: dict[str, Container]) -> str:
+    """Why the cluster counts as one with authentication. Empty if it has none."""
+    if release.flag("initial-root-password-file", ""):
+        return "the release has a rootPassword"
+    answers = {}
+    for member, job in jobs.items():
+        # A member's files may be lost or damaged.
+        with contextlib.suppress(Failure):
+            answers[member] = json.loads(job.run("pod", "auth", DATA, "-wjson", stdout=subprocess.PIPE))
+    if members := [member for member, answer in answers.items() if answer["authentication"]]:
+        return f"it is on in the data of {', '.join(members)}"
+    return "" if answers else "no member's data shows that it is off in the cluster too"
+
+
 def restore(release: Release, options: argparse.Namespace) -> None:
     check_hash(options.file)
     if release.flag("wal-dir", ""):
@@ -256,32 +276,31 @@ def restore(release: Release, options: argparse.Namespace) -> None:
         with contextlib.ExitStack() as stack:
             jobs = {member: stack.enter_context(release.job(member)) for member in release.members}
             for member, job in jobs.items():
+                if options.bump_revision is None:
+                    check_image(job)
                 say(f"Uploading {options.file} for {member}.")
                 job.upload(options.file, SNAPSHOT)
-            revision = json.loads(job.run("snapshot", "status", SNAPSHOT, "-wjson", stdout=subprocess.PIPE))["revision"]
-            # Clients have seen the revisions that follow an earlier restore.
-            earlier = int(release.annotations.get(RESTORED_REVISION, 0))
-            bump = options.bump_revision
-            if bump is None:
-                bump = max(earlier - revision, 0) + REVISION_BUMP
+            bump = [] if options.bump_revision is None else [f"--bump-revision={options.bump_revision}"]
             identity = ("name", "initial-cluster", "initial-cluster-token", "initial-advertise-peer-urls")
             for member, job in jobs.items():
                 job.run("pod", "remove", f"{DATA}.restoring", stdout=subprocess.PIPE)
                 stack.callback(job.run, "pod", "remove", f"{DATA}.restoring", stdout=subprocess.PIPE)
                 output = job.run("snapshot", "restore", SNAPSHOT, f"--data-dir={DATA}.restoring", "-wjson",
                                  *(f"--{name}={release.flag(name, member)}" for name in identity),
-                                 f"--bump-revision={bump}", stdout=subprocess.PIPE)
+                                 *bump, stdout=subprocess.PIPE)
                 say(f"Wrote {DATA}.restoring for {member}.")
             report = json.loads(output)
             say("\n".join(["Revision {revision}, keys {keys}, leases {leases}.".format(**report), *report["notes"]]))
             if report["alarm"]:
                 say("An alarm is raised, so writes are refused until 'etcdctl alarm disarm'.")
-            # The status has the revision of the last change, which is lower if no write has followed a bump.
-            restored = report["revision"]
+            why = "" if report.get("authentication") else why_authenticated(release, jobs)
+            if why and not options.allow_no_authentication:
+                raise Failure(f"authentication is off in {options.file}, but {why}. After this restore, everyone "
+                              "would be served. To restore it anyway, add --allow-no-authentication")
             # If members start between two replacements, the former majority undoes the restore.
             advice = unfinished
-            is_opened = report.get("authentication") is False and release.flag("initial-root-password-file", "") != ""
-            release.annotate(f"{RESTORED_REVISION}={max(earlier, restored)}", f"{RESTORE_UNFINISHED}=true")
+            is_opened = why != ""
+            release.annotate(f"{RESTORE_UNFINISHED}=true")
             release.scale(0)
             release.wait("all members to stop", lambda: not release.pods())
             for member, job in jobs.items():
@@ -420,7 +439,9 @@ def parse_arguments() -> argparse.Namespace:
 
     command = add(restore, "replace the data of all members with a snapshot, and keep the former data")
     command.add_argument("file", type=Path)
-    command.add_argument("--bump-revision", type=int, help="by default, a billion above the file and the last restore")
+    command.add_argument("--bump-revision", type=int, help="as for metastore snapshot restore")
+    command.add_argument("--allow-no-authentication", action="store_true",
+                         help="restore a snapshot without authentication, even if the cluster has it")
     command = add(backups, "list the scheduled backups with their sizes, fetch one, or remove some")
     choice = command.add_mutually_exclusive_group()
     choice.add_argument("file", type=Path, nargs="?", help="a name from the list, to fetch that backup")

@@ -593,6 +593,20 @@ class Chart(unittest.TestCase):
         self.incident("save metastore-2 former.db --data-dir /var/lib/metastore/data.former-1")
         self.assertIn(b"before backup.db", (self.folder / "former.db").read_bytes())
 
+    def test_a_backup_without_authentication_opens_the_cluster_only_with_a_flag(self):
+        self.begin("replicas=1")
+        self.backup()
+        self.etcdctl("user", "add", "root:word")
+        self.etcdctl("auth", "enable")
+        data = PODS["metastore-0"].volumes["data"] / "data"
+        self.wait(lambda: "is on" in run(METASTORE, "pod", "auth", data))
+        before = dict(PODS)
+        refusal = self.incident("restore metastore backup.db", status=1)
+        self.assertIn("it is on in the data of metastore-0", refusal)
+        self.assertEqual((before, ["data"]), (PODS, [path.name for path in data.parent.glob("data*")]))
+        self.assertIn("everyone is served", self.incident("restore metastore backup.db --allow-no-authentication"))
+        self.check_whole(1)
+
     def test_no_upgrade_starts_the_members_of_an_unfinished_restore(self):
         self.begin()
         self.backup()
@@ -645,7 +659,8 @@ class Chart(unittest.TestCase):
         DOWN.clear()
         self.wait(lambda: 1 in pod.exits)
         self.incident("save metastore-0 salvaged.db --salvage")
-        self.incident("restore metastore salvaged.db")
+        self.assertIn("no member's data shows", self.incident("restore metastore salvaged.db", status=1))
+        self.incident("restore metastore salvaged.db --allow-no-authentication")
         self.check_whole(1)
         self.assertEqual(5000, (pod.volumes["data"] / "data.former-1/member/db/data.mdb").stat().st_size)
 

@@ -8,4 +8,4 @@ test('helm', python_test, args: files('helm_test.py'), depends: [metastore, meta
 test('pod commands', python_test, args: files('pod_test.py'), depends: metastore, suite: 'integration', timeout: 60)
 test('alert rules', python_test, args: [files('alerts_test.py'), 'Rules'], depends: [metastore, metastore_sim],
   suite: 'slow', timeout: 60)
-test('times of incident.py', python_test, args: files('incident_test.py'), suite: 'unit')
+test('decisions of incident.py', python_test, args: files('incident_test.py'), suite: 'unit')
