@@ -16,6 +16,8 @@ constexpr Duration backoff_max = Duration::seconds(1);
 constexpr Duration moving_backoff_max = Duration::milliseconds(100);
 /// A call is overdue after this time. A new one succeeds sooner after a partition, because TCP backs off.
 constexpr Duration overdue_time = Duration::seconds(2);
+/// An overdue call has sent its last packet a second ago, and a first start listens for only 1.5 s.
+constexpr Duration overdue_backoff_max = Duration::milliseconds(320);
 
 constexpr std::uint64_t message_overhead_bytes = 128;
 constexpr std::uint64_t entry_overhead_bytes = 32;
@@ -184,6 +186,7 @@ void PeerChannel::run() {
   const std::string why = overdue.timeout_text();
   set_call_aside();
   back_off();
+  calls_at_ = std::min(calls_at_, now() + overdue_backoff_max);
   on_failure(overdue, Ending::silent, why);
 }
 
@@ -224,7 +227,9 @@ void PeerChannel::close_calls(const OutgoingConnection& kept) {
 void PeerChannel::back_off() {
   const std::uint64_t doublings = std::min(failures_++, doublings_max);
   const Duration longest = context_.directory.is_moving() && !is_connected() ? moving_backoff_max : backoff_max;
-  const Duration pause = std::min(longest, backoff_min * (std::int64_t{1} << doublings));
+  // The URLs take turns, and each one gets a call within the longest backoff.
+  const Duration share = longest / std::max<std::int64_t>(1, std::ssize(addresses_));
+  const Duration pause = std::min(share, backoff_min * (std::int64_t{1} << doublings));
   calls_at_ = now() + prng_.between(pause / 2, pause);
 }
 

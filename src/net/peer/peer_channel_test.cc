@@ -180,6 +180,38 @@ TEST_CASE("members connect although that takes up to 11 s, and still notice a de
   }
 }
 
+/// Notes when calls arrive, and never answers.
+struct CallTimes final : port::Acceptor {
+  CallTimes(World& in, bool hangs_up_) : world(in), hangs_up(hangs_up_) {}
+  void on_accepted(std::unique_ptr<port::Connection> connection) override {
+    if (!hangs_up) held.push_back(std::move(connection));
+    times.push_back(world.now());
+  }
+  World& world;
+  bool hangs_up;
+  std::vector<std::unique_ptr<port::Connection>> held;
+  std::vector<Instant> times;
+};
+
+/// The longest time without a call at the first URL of a peer that is down.
+Duration longest_gap(const std::vector<std::string>& urls, bool hangs_up) {
+  Pair pair;
+  pair.two.reset();
+  CallTimes calls(pair.world, hangs_up);
+  const auto listener = std::move(pair.network.listen("", port_of(2), calls)).value();
+  listener->accept();
+  pair.one.link.set_peers({{MemberId(2), urls, DataId(102), false}});
+  pair.run(Duration::seconds(600));
+  Duration longest;
+  for (std::size_t i = 1; i < calls.times.size(); ++i) longest = std::max(longest, calls.times[i] - calls.times[i - 1]);
+  return longest;
+}
+
+TEST_CASE("each URL of a peer that is down gets a call every second, and an overdue call is soon repeated") {
+  CHECK(longest_gap({peer(2).urls.front(), peer(5).urls.front()}, true) < Duration::milliseconds(1'020));
+  CHECK(longest_gap(peer(2).urls, false) < Duration::milliseconds(2'340));
+}
+
 /// A proxy that holds each connection for five seconds, and passes it on even if the caller has left.
 struct SlowProxy final : port::Acceptor, port::Task {
   SlowProxy(World& in, Member& to) : world(in), member(to) {}
