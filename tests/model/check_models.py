@@ -102,7 +102,10 @@ CASES = [
         "ASKS_BEFORE_BOOTSTRAP": LOST_STATE,
     }),
     Case("lone_member", "grown cluster", {}, {"DIRECTORIES": 8}, {
-        "LISTENS_FOR_CALLERS": "with the flag, no cluster begins",
+        "LISTENS_FOR_CALLERS": "no cluster begins beside",
+        "REMEMBERS_CALL": "an exit for a call holds",
+        "MARKS_EXIT": "an exit for a call holds",
+        "ACCEPTS_OTHER_CLUSTER_ID": "a member that bootstrapped alone stops",
         "STOPS_FOR_OTHER_DATA_ID": "a member that bootstrapped alone stops",
         "GETS_LIST_WHATEVER_ID_IS_CALLED": "a member that bootstrapped alone stops",
         "STOPS_ONLY_IF_FROM_NOTHING": "a member list stops no other member",

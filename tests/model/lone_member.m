@@ -1,5 +1,6 @@
 -- The first member of a grown cluster, whose --initial-cluster names only itself. If it loses its directory, it can
--- bootstrap a second cluster with the same id. It cannot always know better, so it stops when the real members call.
+-- bootstrap a second cluster with the same id. It listens first, but the real members may be down. So it also stops when
+-- they call later, and then stays stopped.
 -- The model also has --force-new-cluster on an empty directory, and restores.
 --
 -- One "other" member stands for all members that were added later.
@@ -10,8 +11,14 @@ const
 
   -- Rules
 
-  -- With --auto-rejoin, a process waits for connections from existing members before it bootstraps.
+  -- A process waits for connections from existing members before it bootstraps. It may skip that on loopback.
   LISTENS_FOR_CALLERS: true;
+  -- A process that has exited for such a connection leaves the file "rejoining", and never bootstraps alone.
+  REMEMBERS_CALL: true;
+  -- A member that has exited as a second cluster leaves a mark, and never starts again.
+  MARKS_EXIT: true;
+  -- A caller may have another cluster id, as after a restore of its whole cluster.
+  ACCEPTS_OTHER_CLUSTER_ID: true;
   -- A lone member exits if a peer's member list has another data id at its URL.
   STOPS_FOR_OTHER_DATA_ID: true;
   -- A lone member reads a peer's member list even if the peer asks for another member id.
@@ -34,12 +41,14 @@ var
     had_peer: boolean;
     has_initial_id: boolean;   -- The member id that follows from the flags. A replacement has another one.
     has_removed_other: boolean;
+    was_called: boolean;       -- It has exited for a call, with or without data.
     runs: boolean;
   end;
   other: record
     cluster: DataId;
     listed_data_id: DataId;    -- At the first member's URL.
     lists_initial_id: boolean;
+    has_initial_cluster_id: boolean;  -- The cluster id that follows from the first member's flags.
     runs: boolean;
   end;
   draws: DataId;
@@ -61,23 +70,35 @@ startstate "nothing runs"
 begin clear first; clear other; draws := 0; end;
 
 rule "add the other member" first.runs & other.cluster = 0 ==>
-begin first.had_peer := true; other.cluster := first.cluster; other.runs := true; list_first(); end;
+begin
+  first.had_peer := true; other.cluster := first.cluster; other.runs := true; other.has_initial_cluster_id := true;
+  list_first();
+end;
+
+rule "restore the whole cluster" first.runs & other.cluster = first.cluster ==>
+begin other.has_initial_cluster_id := false; end;
 
 rule "add a member that never calls" first.runs ==> begin first.had_peer := true; end;
 
 rule "wipe the first member" first.data_id != 0 ==> begin clear first; end;
 rule "wipe the other member" other.cluster != 0 ==> begin clear other; end;
-rule "stop or start the first member" first.data_id != 0 ==> begin first.runs := !first.runs; end;
+rule "stop or start the first member" first.data_id != 0 & !(MARKS_EXIT & first.was_called) ==>
+begin first.runs := !first.runs; end;
 rule "stop or start the other member" other.cluster != 0 ==> begin other.runs := !other.runs; end;
 
 alias can_begin: first.data_id = 0 & draws < DIRECTORIES do
   -- This is also a start with --force-new-cluster and flags that name only this member.
-  ruleset has_auto_rejoin: boolean do
-    rule "bootstrap alone" can_begin & !(has_auto_rejoin & LISTENS_FOR_CALLERS & other.runs) ==>
+  ruleset is_on_loopback: boolean do
+    rule "bootstrap alone" can_begin & !(REMEMBERS_CALL & first.was_called) ==>
     begin
-      make_directory();
-      first.is_from_nothing := true;
-      assert !(has_auto_rejoin & is_split()) "with the flag, no cluster begins beside a member that calls";
+      if !is_on_loopback & LISTENS_FOR_CALLERS & other.runs then
+        first.was_called := true;
+      else
+        assert !first.was_called "an exit for a call holds across restarts";
+        make_directory();
+        first.is_from_nothing := true;
+        assert is_on_loopback | !is_split() "no cluster begins beside a member that calls";
+      end;
     end;
   end;
 
@@ -102,13 +123,16 @@ begin
   is_empty_twin := is_split() & first.is_from_nothing & !first.had_peer;
   assert !first.has_removed_other "an empty store expels no member";
   if STOPS_FOR_OTHER_DATA_ID & other.listed_data_id != first.data_id &
+     (ACCEPTS_OTHER_CLUSTER_ID | other.has_initial_cluster_id) &
      (GETS_LIST_WHATEVER_ID_IS_CALLED | other.lists_initial_id = first.has_initial_id) &
      (first.is_from_nothing | !STOPS_ONLY_IF_FROM_NOTHING) & (!first.had_peer | !STOPS_ONLY_IF_NEVER_HAD_PEER)
   then
-    first.runs := false;
+    first.runs := false; first.was_called := true;
   end;
   assert is_empty_twin -> !first.runs "a member that bootstrapped alone stops when its cluster calls";
   assert first.runs | is_empty_twin "a member list stops no other member";
 end;
+
+invariant "an exit for a call holds across restarts" !(first.runs & first.was_called);
 
 cover "a second cluster begins" is_split();
