@@ -19,8 +19,10 @@ inline constexpr std::string_view removed_path = "member/removed";
 inline constexpr std::string_view diverged_path = "member/diverged";
 /// A majority has another state. The member runs, but serves no keys and never leads.
 inline constexpr std::string_view outvoted_path = "member/outvoted";
-inline constexpr std::string_view mark_paths[] = {outdated_path, damaged_path, removed_path, diverged_path,
-                                                  outvoted_path};
+/// The member has bootstrapped alone, and then its real cluster has called.
+inline constexpr std::string_view second_cluster_path = "member/second_cluster";
+inline constexpr std::string_view mark_paths[] = {outdated_path, damaged_path,  removed_path,
+                                                  diverged_path, outvoted_path, second_cluster_path};
 
 /// Both are durable when they return.
 port::StorageStatus mark(port::Files& files, std::string_view path);

@@ -180,13 +180,18 @@ class Spellings(unittest.TestCase):
 
     def test_a_wiped_founder_is_recognized_as_a_second_cluster(self):
         first = self.server("a", "a.test").start()
-        self.add(self.server("b", "b.test"), first)
+        second = self.add(self.server("b", "b.test"), first)
+        # With another member id at its URL, only that URL connects the process to the cluster.
+        eventually(lambda: etcdctl(second.endpoint, "member", "remove", ids(second)["a"]), "unhealthy cluster")
+        eventually(lambda: etcdctl(second.endpoint, "member", "add", "a", "--learner", f"--peer-urls={first.peer_url}"))
+        second.terminate()
         self.wipe(first)
-        for _ in "its first start", "a start that cannot resolve its name":
-            first.start(wait=False)
-            wait_until(lambda: first.process.poll() is not None, describe=first.log)
-            SLOW.add(labels("a.test"))
-        self.assertEqual(first.log().count("the cluster does not know this data directory"), 2, first.log())
+        first.start().kill()
+        SLOW.add(labels("a.test"))
+        first.start()
+        second.start()
+        wait_until(lambda: first.process.poll() is not None, describe=first.log)
+        self.assertIn("the cluster does not know this data directory", first.log())
 
     def test_a_wiped_member_is_replaced_at_the_spelling_of_the_cluster(self):
         first = self.server("a", "a.test", "--auto-rejoin").start()

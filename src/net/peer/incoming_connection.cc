@@ -53,6 +53,8 @@ void PeerAcceptor::IncomingConnection::on_bytes(BytesView bytes) {
   // A caller that was refused for its silence cannot be answered any more.
   const bool is_request = !std::exchange(has_spoken_, true) && state_ == State::silent && is_http(bytes);
   if (is_request && is_from_etcd(bytes)) {
+    if (auto roster = acceptor_.peers_.empty() ? decode_etcd_call(bytes) : std::nullopt)
+      acceptor_.context_.link.on_unknown_caller(Introduction{*std::move(roster)});
     return refuse({RefusalReason::not_a_peer, "the caller runs etcd, which cannot exchange messages with MetaStore"});
   }
   if (is_request && acceptor_.pages_ != nullptr) {
@@ -198,9 +200,10 @@ void PeerAcceptor::IncomingConnection::on_message(const Frame& frame) {
 }
 
 void PeerAcceptor::IncomingConnection::on_introduction(const Frame& frame) {
+  if (frame.kind == FrameKind::ping) token_ = decode_ping(frame.payload).value_or(Ping()).token;
   // Messages that were on their way come first.
   if (frame.kind != FrameKind::roster) return;
-  if (auto roster = decode_roster(frame.payload)) acceptor_.on_introduced(*std::move(roster));
+  if (auto roster = decode_roster(frame.payload)) acceptor_.on_introduced(*std::move(roster), token_);
   leave();
 }
 
@@ -209,8 +212,11 @@ void PeerAcceptor::IncomingConnection::refuse(const Refusal& refusal) {
   if (state_ == State::leaving || state_ == State::ended) return;
   if (state_ == State::unknown) return leave();
   acceptor_.on_refused(hello_.from.member, address_, refusal);
-  append_frame(outgoing_, FrameKind::refusal, encode(refusal));
-  if (refusal.reason != RefusalReason::unknown_member) return leave();
+  // A caller sends its roster only after the reason unknown_member.
+  const bool asks_other_cluster = refusal.reason == RefusalReason::wrong_cluster && acceptor_.wants_roster(hello_);
+  const RefusalReason reason = asks_other_cluster ? RefusalReason::unknown_member : refusal.reason;
+  append_frame(outgoing_, FrameKind::refusal, encode(Refusal{reason, refusal.sentence}));
+  if (reason != RefusalReason::unknown_member) return leave();
   reader_.set_payload_bytes_max(roster_bytes_max);
   leave(State::unknown);
 }

@@ -77,6 +77,7 @@ class PeerAcceptor::IncomingConnection final : private port::ConnectionUser, pri
   FrameReader reader_;
   State state_ = State::silent;
   Hello hello_;
+  TokenHash token_;       ///< Of an unknown caller's flags.
   std::string outgoing_;  ///< The welcome, roster or refusal; later only pongs.
   std::optional<std::uint64_t> owed_pong_;
   std::optional<std::uint64_t> probe_;  ///< Of the other run.

@@ -91,8 +91,7 @@ std::optional<Refusal> PeerAcceptor::judge(const Hello& hello) const {
     return Refusal{RefusalReason::removed_member,
                    caller + " has been removed for good, by the log of member " + raft::describe(self.member)};
   }
-  // A member without peers first wants a caller's roster, which may show that it has begun a second cluster.
-  if (hello.to != self.member && (!peers_.empty() || has_seen_roster_)) {
+  if (hello.to != self.member && !wants_roster(hello)) {
     return Refusal{RefusalReason::wrong_member,
                    caller + " calls member " + raft::describe(hello.to) + ", and this is " +
                        raft::describe(self.member) +
@@ -130,9 +129,9 @@ void PeerAcceptor::admit(const Hello& hello) {
   context_.link.on_called_by(hello.from.member);
 }
 
-void PeerAcceptor::on_introduced(Roster roster) {
-  has_seen_roster_ = true;
-  context_.link.on_unknown_caller(std::move(roster));
+void PeerAcceptor::on_introduced(Roster roster, TokenHash token) {
+  introduced_ = roster.from.cluster;
+  context_.link.on_unknown_caller(Introduction{std::move(roster), token});
 }
 
 void PeerAcceptor::on_refused(MemberId from, std::string_view address, const Refusal& refusal) {

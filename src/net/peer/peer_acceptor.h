@@ -67,17 +67,19 @@ class PeerAcceptor final : public port::Acceptor, private port::Task {
 
   /// Why the caller is refused; nothing if it is accepted.
   std::optional<Refusal> judge(const Hello& hello) const;
+  /// A member without peers wants one roster of a caller's cluster, which may show that it has begun a second cluster.
+  bool wants_roster(const Hello& hello) const { return peers_.empty() && hello.from.cluster != introduced_; }
   void admit(const Hello& hello);
   /// The caller has begun to use another connection for this lane. Messages on the former one would come out of order.
   void end_used(const Hello& hello);
-  void on_introduced(Roster roster);
+  void on_introduced(Roster roster, TokenHash token);
   void on_refused(MemberId from, std::string_view address, const Refusal& refusal);
   void run() override;
 
   PeerContext& context_;
   port::Acceptor* pages_ = nullptr;
   std::map<MemberId, Peer> peers_;
-  bool has_seen_roster_ = false;
+  ClusterId introduced_;  ///< Of the last caller that has sent its roster.
   RefusalLog refusals_;
   std::vector<std::unique_ptr<IncomingConnection>> connections_;
 };

@@ -134,6 +134,22 @@ TEST_CASE("a lone member calls the cluster that has replaced its id only if its 
   CHECK(std::ranges::count(pair.one.events, Event{Expelled{MemberId(3)}}) == (is_restored ? 0 : 1));
 }
 
+TEST_CASE("a lone member gets the roster and the token of another cluster, and both sides log the mismatch") {
+  Pair pair;
+  pair.two.reset();
+  pair.one.link.set_peers({peer(1, 101)});
+  Member caller(pair.world, pair.network, {MemberId(2), ClusterId(8), DataId(102), Incarnation(1)}, {},
+                {.name = "two", .urls = {}, .token = TokenHash(7)});
+  caller.link.set_peers({peer(1, 55), peer(2, 102)});
+  pair.run(Duration::seconds(3));
+  REQUIRE(pair.one.link.introduction().has_value());
+  CHECK(pair.one.link.introduction()->roster.from.cluster == ClusterId(8));
+  CHECK(pair.one.link.introduction()->token == TokenHash(7));
+  CHECK(pair.one.link.channels().empty());
+  CHECK(pair.one.reasons("request cluster ID mismatch").size() == 1);
+  CHECK(caller.reasons("request sent was ignored by remote peer due to cluster ID mismatch").size() == 1);
+}
+
 TEST_CASE("a member that lost its data is refused on incoming and outgoing connections") {
   Pair pair;
   pair.one.link.set_peers({peer(2, 99)});

@@ -18,16 +18,22 @@ constexpr Duration pause = Duration::milliseconds(100);
 /// A question without an answer after this time is asked again. The oldest one stays open, as the path may be slow.
 constexpr Duration question_time = Duration::seconds(1);
 
+/// 0 if the header is missing. `head` and `name` are in lower case.
+std::uint64_t id_in_header(std::string_view head, std::string_view name) {
+  const std::string start = "\r\n" + std::string(name) + ": ";
+  const std::size_t at = head.find(start);
+  std::uint64_t id = 0;
+  if (at != std::string_view::npos) std::from_chars(head.data() + at + start.size(), head.data() + head.size(), id, 16);
+  return id;
+}
+
 /// The answer of etcd's peer port to GET /members: the cluster in a header, and the members as JSON.
 std::optional<Roster> decode_members_page(BytesView response) {
   const std::size_t head_end = response.find("\r\n\r\n");
   if (head_end == BytesView::npos) return std::nullopt;
   const std::string head = lower_case(response.substr(0, head_end + 2));
-  constexpr std::string_view cluster_header = "\r\nx-etcd-cluster-id: ";
-  const std::size_t header = head.find(cluster_header);
-  if (header == std::string::npos || head.find(" 200 ") != head.find(' ')) return std::nullopt;
-  std::uint64_t cluster = 0;
-  std::from_chars(head.data() + header + cluster_header.size(), head.data() + head.size(), cluster, 16);
+  if (head.find(" 200 ") != head.find(' ')) return std::nullopt;
+  const std::uint64_t cluster = id_in_header(head, "x-etcd-cluster-id");
   const auto members = decode_members_json(response.substr(head_end + 4));
   if (cluster == 0 || !members) return std::nullopt;
   Roster roster{.from = {.cluster = ClusterId(cluster)}, .peers = {}};
@@ -39,6 +45,15 @@ std::optional<Roster> decode_members_page(BytesView response) {
 }
 
 }  // namespace
+
+std::optional<Roster> decode_etcd_call(BytesView request) {
+  if (!request.starts_with("GET /raft/stream/")) return std::nullopt;
+  const std::string head = lower_case(request.substr(0, request.rfind("\r\n")));
+  const ClusterId cluster(id_in_header(head, "x-etcd-cluster-id"));
+  const MemberId called(id_in_header(head, "x-raft-to"));
+  if (cluster == ClusterId() || called == MemberId()) return std::nullopt;
+  return Roster{.from = {.cluster = cluster}, .peers = {{called, {}, DataId::under_etcd()}}};
+}
 
 /// One question to one URL.
 class PeerInquiry::Question final : private port::Connector, private port::ConnectionUser {

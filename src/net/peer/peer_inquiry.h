@@ -19,6 +19,12 @@
 
 namespace metastore::net {
 
+/// What the request of an etcd member says about its cluster: the id, and the member that it calls. The roster has no
+/// sender and no URLs. None for any other bytes.
+std::optional<Roster> decode_etcd_call(BytesView request);
+/// False if the roster came by HTTP, as such a call or as the page /members.
+inline bool has_sender(const Roster& roster) { return roster.from.member != MemberId(); }
+
 class PeerInquiry final : private port::Task {
  public:
   struct Subject {

@@ -31,6 +31,14 @@ struct Done final : port::Task {
   int times = 0;
 };
 
+TEST_CASE("the call of an etcd member names its cluster and the member that it calls") {
+  const std::string call =
+      "GET /raft/stream/message/2a HTTP/1.1\r\nHost: a\r\nX-Etcd-Cluster-Id: 9f\r\nX-Raft-To: 1b\r\n\r\n";
+  const Roster roster{{.cluster = ClusterId(0x9f)}, {{MemberId(0x1b), {}, DataId::under_etcd()}}};
+  CHECK(decode_etcd_call(call) == roster);
+  for (std::size_t size = 0; size < call.size() - 2; ++size) CHECK_FALSE(decode_etcd_call(call.substr(0, size)));
+}
+
 /// A member that answers inquiries, in a simulated world.
 struct Asked final : port::Inbox, port::Logger {
   Asked() : link({MemberId(1), ClusterId(9), DataId(101), Incarnation(1)}, {}, 1, {loop, network, *this, *this}) {

@@ -57,8 +57,8 @@ void PeerLink::on_called_by(MemberId peer) {
   context_.ports.loop.run_soon(call_back_);
 }
 
-void PeerLink::on_unknown_caller(std::optional<Roster> roster) {
-  if (roster) new_introduction_ = std::move(roster);
+void PeerLink::on_unknown_caller(std::optional<Introduction> introduction) {
+  if (introduction) new_introduction_ = std::move(introduction);
   context_.ports.loop.run_soon(*this);
 }
 
@@ -106,10 +106,11 @@ void PeerLink::run() {
   if (new_introduction_) {
     introduction_ = std::exchange(new_introduction_, std::nullopt);
     on_contradicted();
+    const Roster& roster = introduction_->roster;
+    if (!has_sender(roster)) return;
     // The caller may want another member at this URL. If this one was restored, the caller's cluster would expel it.
     // With an empty log it has nothing to lose, and no other way to learn that it was removed.
-    if (known.empty() || std::ranges::count(introduction_->peers, context_.self.member, &Peer::id) > 0)
-      learn(*introduction_);
+    if (known.empty() || std::ranges::count(roster.peers, context_.self.member, &Peer::id) > 0) learn(roster);
     return;
   }
   const Instant now = context_.ports.loop.now();

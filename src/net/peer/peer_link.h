@@ -19,6 +19,12 @@
 
 namespace metastore::net {
 
+/// What a caller that is unknown here says about itself.
+struct Introduction {
+  Roster roster;
+  TokenHash token = {};  ///< Of its flags.
+};
+
 class PeerLink final : public port::PeerExecutor, private port::Task {
  public:
   /// `seed` is for the random backoff.
@@ -38,8 +44,8 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
   bool is_connected(MemberId peer) const { return answering(peer) && channel(peer, Lane::bulk)->is_connected(); }
   /// `task` runs soon after either of the next two may have changed. It outlives the link.
   void on_contradiction(port::Task& task) { contradicted_ = &task; }
-  /// The roster of the last caller that was unknown here.
-  const std::optional<Roster>& introduction() const { return introduction_; }
+  /// That of the last caller that was unknown here.
+  const std::optional<Introduction>& introduction() const { return introduction_; }
   /// Whether `peer` has answered the last call by refusing this member's data directory.
   bool is_refused_by(MemberId peer) const;
   std::uint64_t held_bytes() const;
@@ -59,7 +65,7 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
   Ping ping(MemberId to, std::uint64_t number, std::optional<LogIndex> known_there);
   void on_ping(MemberId from, const Ping& received);
   void on_called_by(MemberId peer);
-  void on_unknown_caller(std::optional<Roster> roster);
+  void on_unknown_caller(std::optional<Introduction> introduction);
   void on_contradicted();
 
  private:
@@ -91,8 +97,8 @@ class PeerLink final : public port::PeerExecutor, private port::Task {
   port::Task* contradicted_ = nullptr;
   std::set<MemberId> callers_;
   std::map<MemberId, std::uint64_t> memory_limits_;  ///< As the replica knows them.
-  std::optional<Roster> new_introduction_;
-  std::optional<Roster> introduction_;
+  std::optional<Introduction> new_introduction_;
+  std::optional<Introduction> introduction_;
   std::unique_ptr<PeerInquiry> inquiry_;
   Instant asks_again_at_ = Instant::from_nanoseconds(0);
   Channels channels_;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "net/peer/peer_frame.h"
+#include "net/peer/peer_inquiry.h"
 
 namespace metastore::net {
 
@@ -21,6 +22,8 @@ class WaitingPort::Caller final : private port::ConnectionUser, private port::Ta
 
  private:
   void on_bytes(BytesView bytes) override {
+    if (auto roster = has_answered_ ? std::nullopt : decode_etcd_call(bytes))
+      return finish({.hello = {}, .roster = std::move(roster)});
     while (!has_ended()) {
       const auto frame = reader_.next(bytes);
       if (!frame) return run();
@@ -58,7 +61,11 @@ class WaitingPort::Caller final : private port::ConnectionUser, private port::Ta
     if (frame.kind == FrameKind::roster) call_->roster = decode_roster(frame.payload);
     const auto message = frame.kind == FrameKind::message ? decode_envelope(frame.payload) : std::nullopt;
     if (const auto* reply = message ? get_if<RejoinReply>(&message->message) : nullptr) call_->verdict = reply->verdict;
-    owner_.calls_.push_back(*std::move(call_));
+    finish(*std::move(call_));
+  }
+
+  void finish(Call call) {
+    owner_.calls_.push_back(std::move(call));
     owner_.loop_.run_soon(owner_.told_);
     run();
   }

@@ -47,10 +47,15 @@ std::vector<Peer> listed_at(const net::Roster& roster, const std::vector<std::st
   return listed;
 }
 
-bool contradicts(const net::Roster& roster, const net::PeerIdentity& self, const std::vector<std::string>& urls) {
-  const std::vector<Peer> listed = listed_at(roster, urls);
-  const auto is_self = [&](const Peer& peer) { return peer.id == self.member && net::has_data_id(self, peer.data_id); };
-  return roster.from.cluster == self.cluster && !listed.empty() && std::ranges::none_of(listed, is_self);
+bool contradicts(const net::Introduction& caller, const net::PeerIdentity& self, const std::vector<std::string>& urls,
+                 TokenHash token) {
+  const std::vector<Peer>& peers = caller.roster.peers;
+  if (const auto listed = std::ranges::find(peers, self.member, &Peer::id); listed != peers.end())
+    return !listed->data_id.is_known() || listed->data_id != self.data_id;
+  if (!net::has_sender(caller.roster)) return caller.roster.from.cluster == self.cluster;
+  const bool shares_token = caller.roster.from.cluster == self.cluster || caller.token == token ||
+                            std::ranges::any_of(peers, [&](const Peer& peer) { return peer.data_id.shows(token); });
+  return shares_token && !listed_at(caller.roster, urls).empty();
 }
 
 bool resolve_own_urls(Configuration& configuration, port::Network& network) {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "net/peer/peer_codec.h"
+#include "net/peer/peer_link.h"
 #include "server/flags/configuration.h"
 #include "server/flags/member_options.h"
 
@@ -19,8 +19,10 @@ TokenHash token_of(const Configuration& configuration);
 bool has_token(const net::Roster& roster, const Configuration& configuration);
 /// The members that the roster lists at these sorted URLs. A member that lags may list a former one and its successor.
 std::vector<Peer> listed_at(const net::Roster& roster, const std::vector<std::string>& urls);
-/// Whether the roster is of the cluster of `self`, and has another member or another directory at these URLs.
-bool contradicts(const net::Roster& roster, const net::PeerIdentity& self, const std::vector<std::string>& urls);
+/// Whether the caller's cluster lists another directory in the place of `self`: under its id, or at its URLs if that
+/// cluster has its token. The cluster id may differ, because a restore or a new peer URL changes what the flags yield.
+bool contradicts(const net::Introduction& caller, const net::PeerIdentity& self, const std::vector<std::string>& urls,
+                 TokenHash token);
 
 /// How long a first start waits for the addresses of its own names, which may appear after the process. As in etcd.
 inline constexpr Duration resolving_time = Duration::seconds(30);

@@ -22,8 +22,8 @@ namespace {
 /// Each has the format of member/identity, or is an empty line if the data id is not kept.
 constexpr std::string_view founding_path = "founding";
 constexpr std::string_view rejoining_path = "rejoining";
-/// In the order of DirectoryState::Kind.
-constexpr const char* kind_names[] = {"sound", "empty", "damaged", "outdated", "removed"};
+/// For the suffix of former files, in the order of DirectoryState::Kind.
+constexpr const char* kind_names[] = {"sound", "empty", "damaged", "outdated", "removed", "removed"};
 constexpr std::size_t damaged_directories_max = 3;
 /// For the first files of a member.
 constexpr std::uint64_t first_files_bytes = 1 << 20;
@@ -87,7 +87,11 @@ StorageResult<bool> find_member(port::Files& files, net::PeerIdentity& owner) {
 }  // namespace
 
 std::string DirectoryState::reason() const {
-  return fault.kind == StorageError::Kind::damage ? fault.cause : fault.message();
+  return fault.kind == StorageError::Kind::damage || kind == Kind::second_cluster ? fault.cause : fault.message();
+}
+
+StorageError marked_as_second_cluster() {
+  return port::second_cluster_error().followed_by(", and delete the file " + std::string(storage::second_cluster_path));
 }
 
 StorageResult<DirectoryState> read_directory(port::Files& files, bool rejoins) {
@@ -109,6 +113,8 @@ StorageResult<DirectoryState> read_directory(port::Files& files, bool rejoins) {
     return DirectoryState{.promise = promise.value()};
   }
   if (files.exists(storage::outdated_path)) return DirectoryState{outdated, port::outdated_error(), owner};
+  if (files.exists(storage::second_cluster_path))
+    return DirectoryState{second_cluster, marked_as_second_cluster(), owner};
   if (rejoins && files.exists(storage::damaged_path)) {
     return DirectoryState{
         damaged, port::damage_error("the last run stopped for damaged data, and left the file member/damaged"), owner};

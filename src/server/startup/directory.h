@@ -13,10 +13,11 @@
 
 namespace metastore::server {
 
-/// What a process with --auto-rejoin has told other members.
+/// What a process without a member has told other members, or heard from them.
 struct Promise {
   DataId data_id = {};
-  /// It has asked its cluster for a place. From then on it never answers as empty, so no empty store can begin.
+  /// It has asked its cluster for a place, or has exited for that cluster's call. From then on it never answers as
+  /// empty and never bootstraps alone, so no empty store can begin.
   bool has_asked = false;
 };
 
@@ -27,6 +28,7 @@ struct DirectoryState {
     damaged,
     outdated,
     removed,  ///< Sound, but peers have said that the member is not theirs.
+    second_cluster,
   };
   Kind kind = Kind::empty;
   /// Unless it is sound: why no member runs on it, as the error of a start without --auto-rejoin.
@@ -35,9 +37,12 @@ struct DirectoryState {
   net::PeerIdentity owner = {};
   Promise promise = {};
 
-  /// The fault, without the remedy for damage: --auto-rejoin does that work.
+  /// The fault, without the remedy for damage or a second cluster: --auto-rejoin does that work.
   std::string reason() const;
 };
+
+/// The fault of a directory with the mark of a second cluster.
+port::StorageError marked_as_second_cluster();
 
 /// `rejoins`: --auto-rejoin. Without it, its marks are ignored. Errors: those of the system, and newer formats.
 port::StorageResult<DirectoryState> read_directory(port::Files& files, bool rejoins);

@@ -29,6 +29,7 @@ void Retirement::member_failed(const port::StorageError& error) {
   using enum port::StorageError::Kind;
   port::StorageStatus marked = Done{};
   if (error.kind == outdated) marked = mark(storage::outdated_path);
+  if (error == marked_as_second_cluster()) marked = mark(storage::second_cluster_path);
   if (error.kind == diverged) marked = mark(storage::diverged_path);
   if (error.kind == damage && rejoins() && ports_.host.replica().members().all().size() > 1)
     marked = mark(storage::damaged_path);
@@ -55,11 +56,14 @@ port::StorageStatus Retirement::mark(std::string_view path) {
 }
 
 void Retirement::run() {
-  const std::optional<net::Roster>& roster = link_->introduction();
-  const auto is_contradicted_at = [&](const auto& urls) { return roster && contradicts(*roster, link_->self(), urls); };
+  const std::optional<net::Introduction>& caller = link_->introduction();
+  const auto is_contradicted_at = [&](const auto& urls) {
+    return caller && contradicts(*caller, link_->self(), urls, token_);
+  };
   if ((is_contradicted_at(urls_) || is_contradicted_at(other_spelling_)) &&
       has_always_been_alone(ports_.host.replica(), token_))
-    return ports_.host.storage_failed(port::second_cluster_error());
+    return ports_.host.storage_failed(ports_.files != nullptr ? marked_as_second_cluster()
+                                                              : port::second_cluster_error());
   if (!rejoins()) return;
   if (can_rejoin() && is_refused()) {
     const port::StorageStatus marked = mark(storage::removed_path);

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "core/base/urls.h"
+#include "core/host/port/remedy.h"
 #include "core/replica/stored/member_id.h"
 #include "server/flags/initial_cluster.h"
 #include "server/startup/bootstrap.h"
@@ -15,8 +17,6 @@ using DirectoryKind = DirectoryState::Kind;
 
 /// A member with data can run without an answer, so a peer that is down must not delay it for long.
 constexpr Duration asking_patience = Duration::seconds(1);
-/// A member that runs dials this URL at least once a second, also if --initial-cluster does not name it.
-constexpr Duration listening_time = Duration::milliseconds(1'500);
 /// A process with unusable data exits if the other initial members are silent for this time.
 constexpr Duration silence_time = Duration::seconds(15);
 
@@ -30,6 +30,18 @@ bool bootstraps_alone(const Configuration& flags) {
 bool may_be_second_cluster(const Configuration& flags, const net::PeerIdentity& owner) {
   return bootstraps_alone(flags) && owner.data_id.shows(token_of(flags)) &&
          owner.cluster == new_cluster_of(flags).cluster;
+}
+
+/// Whether members on other hosts could call this process.
+bool is_beyond_loopback(const Configuration& flags) {
+  const auto is_remote = [](const auto& at) { return at.port != unix_socket_port && !is_loopback(at.host); };
+  const auto is_remote_url = [&](const std::string& text) {
+    const auto url = parse_url(text);
+    return url && is_remote(url.value());
+  };
+  return std::ranges::any_of(flags.member.peer_addresses, is_remote) ||
+         std::ranges::any_of(flags.advertise_peer_urls, is_remote_url) ||
+         std::ranges::any_of(flags.member.other_spelling, is_remote_url);
 }
 
 std::string describe_self(const Configuration& flags) {
@@ -78,7 +90,7 @@ int support_of(const Situation& situation) {
   return support;
 }
 
-// A process that does not listen has the answer of one member at most.
+// Without --auto-rejoin, a process has the answer of one member at most, or listens before it bootstraps alone.
 
 Decision run_on_data(const Situation& situation, const std::optional<net::Roster>& roster) {
   const auto& [flags, directory, answers] = situation;
@@ -114,7 +126,7 @@ Decision join_at_once(const Configuration& flags, std::optional<net::Roster> ros
   const Peer& self = listed.front();
   if (self.data_id.is_known()) return already_bootstrapped(flags, self.id);
   // The page /members has no data ids, also if MetaStore serves it. The log will tell them.
-  if (roster->from.member == MemberId()) {
+  if (!net::has_sender(*roster)) {
     for (Peer& peer : roster->peers) peer.data_id = {};
   }
   return {StartOutcome::join, {}, MemberOptions::NewCluster{self.id, roster->from.cluster, {}}, std::move(roster)};
@@ -142,18 +154,37 @@ Decision bootstrap_at_once(const Configuration& flags, const std::optional<net::
   return self->data_id.is_known() ? already_bootstrapped(flags, self->id) : begin;
 }
 
+Decision bootstrap_alone(const Situation& situation) {
+  const auto& [flags, directory, answers] = situation;
+  if (answers.is_contradicted || directory.promise.has_asked) {
+    return refusal(describe_self(flags) +
+                       " has no data, and members of an existing cluster have called it, so it would begin a second "
+                       "cluster. If its volume is not mounted or --data-dir is wrong, correct that. If its data is "
+                       "lost, " +
+                       port::replace_member + ". To begin an empty store instead, stop those members" +
+                       (flags.keeps_state ? ", and delete the file 'rejoining' in the data directory" : ""),
+                   RefusalCause::second_cluster);
+  }
+  if (listens(flags, directory) && answers.listened < listening_time) return wait_for("calls of other members");
+  return {StartOutcome::bootstrap, {}, new_cluster_of(flags)};
+}
+
 Decision decide_at_once(const Situation& situation) {
   const auto& [flags, directory, answers] = situation;
   const auto roster = answers.rosters.empty() ? std::nullopt : std::optional(answers.rosters.front());
   if (directory.kind == DirectoryKind::damaged) return refusal(directory.fault.message(), RefusalCause::directory);
+  // --force-new-cluster does not lift the mark, because that flag may have stayed from the bootstrap.
+  if (directory.kind == DirectoryKind::second_cluster)
+    return refusal(directory.fault.message(), RefusalCause::second_cluster);
   if (directory.kind != DirectoryKind::empty) return run_on_data(situation, roster);
   if (answers.lacks_own_address) return wait_for_names(flags);
   if (!flags.bootstrap_mistake.empty()) return refusal(flags.bootstrap_mistake);
-  if (flags.member.forces_new_cluster && !bootstraps_alone(flags)) return forced_without_data();
+  if (bootstraps_alone(flags)) return bootstrap_alone(situation);
+  if (flags.member.forces_new_cluster) return forced_without_data();
   return flags.starts_new_cluster ? bootstrap_at_once(flags, roster) : join_at_once(flags, roster);
 }
 
-// A process that listens has the answers of many members, and decides again whenever they change.
+// With --auto-rejoin, a process that listens has the answers of many members, and decides again whenever they change.
 
 std::string awaited_start(const net::Roster& roster, const Peer& listed) {
   const auto unstarted = std::ranges::find_if(
@@ -308,6 +339,9 @@ Decision decide_alone(const Situation& situation) {
                                : std::max(silence_time, net::call_patience(flags.member.config.limits))))
     return refusal("no other member answers, so --auto-rejoin cannot replace this one: " + directory.fault.message(),
                    RefusalCause::no_answer);
+  // The call of an etcd member has no member list.
+  if (answers.is_contradicted && answers.own_clusters.empty())
+    return wait_for("the other members of its cluster, which run etcd, to be migrated");
   if (answers_as_empty(situation)) return bootstrap_if_all_are_empty(situation);
   if (has_files || !flags.starts_new_cluster) return wait_for("an answer or a call of a member with data");
   return wait_for(
@@ -319,8 +353,8 @@ Decision decide_by_listening(const Situation& situation) {
   const auto& [flags, directory, answers] = situation;
   const bool has_listened = answers.listened >= listening_time;
   if (directory.kind == DirectoryKind::sound) {
-    const bool is_contradicted = support_of(situation) < 0;
-    if (support_of(situation) == 0 && !has_listened) return wait_for("calls of other members");
+    const bool is_contradicted = support_of(situation) < 0 || answers.is_contradicted;
+    if (support_of(situation) == 0 && !is_contradicted && !has_listened) return wait_for("calls of other members");
     return {.outcome = StartOutcome::run, .is_contradicted = is_contradicted};
   }
   // The word of peers holds only while they repeat it.
@@ -355,8 +389,9 @@ bool rejoins(const Configuration& flags) {
 }
 
 bool listens(const Configuration& flags, const DirectoryState& directory) {
-  if (!flags.member.config.replaces_members) return false;
-  if (flags.member.forces_new_cluster) return directory.kind == DirectoryKind::empty && bootstraps_alone(flags);
+  const bool may_bootstrap_alone = directory.kind == DirectoryKind::empty && bootstraps_alone(flags);
+  if (!flags.member.config.replaces_members) return may_bootstrap_alone && is_beyond_loopback(flags);
+  if (flags.member.forces_new_cluster) return may_bootstrap_alone;
   if (directory.kind == DirectoryKind::removed)
     return flags.bootstrap_mistake.empty() || !flags.member.other_spelling.empty();
   return directory.kind != DirectoryKind::sound || may_be_second_cluster(flags, directory.owner);
@@ -391,7 +426,9 @@ bool answers_as_empty(const Situation& situation) {
 
 bool is_own(const Configuration& flags, const DirectoryState& directory, const net::Roster& roster, TokenHash token) {
   const net::PeerIdentity& owner = directory.owner;
-  if (owner.cluster != ClusterId()) return roster.from.cluster == owner.cluster;
+  if (roster.from.cluster == owner.cluster) return true;
+  // A second cluster has made its id from the flags, so the real cluster may have another one.
+  if (owner.cluster != ClusterId() && directory.kind != DirectoryKind::second_cluster) return false;
   if (owner.data_id.is_known() && std::ranges::count(roster.peers, owner.data_id, &Peer::data_id) > 0) return true;
   // As without the flag, a new cluster with another token may take the addresses of an old one. The members of a
   // restored cluster have ids of another token, but they may run with this one.
@@ -399,11 +436,20 @@ bool is_own(const Configuration& flags, const DirectoryState& directory, const n
          has_token(roster, flags) || token == token_of(flags);
 }
 
+bool is_contradicted_by(const Configuration& flags, const DirectoryState& directory, const net::Introduction& caller) {
+  if (!bootstraps_alone(flags)) return false;
+  const MemberOptions::NewCluster cluster = new_cluster_of(flags);
+  const net::PeerIdentity self{cluster.self, cluster.cluster, directory.owner.data_id};
+  return contradicts(caller, self, flags.advertise_peer_urls, token_of(flags)) ||
+         contradicts(caller, self, flags.member.other_spelling, token_of(flags));
+}
+
 bool is_from_founder(const net::Roster& roster) { return cluster_id({roster.from.member}) == roster.from.cluster; }
 
 Decision decide(const Situation& situation) {
   const auto& [flags, directory, answers] = situation;
-  Decision decision = listens(flags, directory) ? decide_by_listening(situation) : decide_at_once(situation);
+  const bool may_rejoin = flags.member.config.replaces_members && listens(flags, directory);
+  Decision decision = may_rejoin ? decide_by_listening(situation) : decide_at_once(situation);
   // With --auto-rejoin, only one initial member bootstraps. The others offer their data ids for that, and then join.
   const bool is_new_cluster = decision.outcome == StartOutcome::bootstrap || decision.offers_data_id;
   return is_new_cluster && !flags.new_cluster_mistake.empty() ? refusal(flags.new_cluster_mistake) : decision;

@@ -11,12 +11,15 @@
 #include <string>
 #include <vector>
 
-#include "net/peer/peer_inquiry.h"
+#include "net/peer/peer_link.h"
 #include "net/peer/waiting_port.h"
 #include "server/flags/configuration.h"
 #include "server/startup/directory.h"
 
 namespace metastore::server {
+
+/// A member that runs dials this URL about once a second, also if --initial-cluster does not name it.
+inline constexpr Duration listening_time = Duration::milliseconds(1'500);
 
 /// What other processes say. Answers that are not repeated expire.
 struct Answers {
@@ -28,6 +31,8 @@ struct Answers {
   std::set<ClusterId> own_clusters;
   /// The data id of a member that has bootstrapped alone, and has listed a peer since. This does not expire either.
   std::optional<DataId> founder_with_peers;
+  /// With single-member flags: a caller has listed another directory in this one's place. This does not expire.
+  bool is_contradicted = false;
   /// On the request with the present data id. None: no member has called for it.
   std::optional<RejoinVerdict> verdict;
   MemberId verdict_for;
@@ -52,9 +57,10 @@ enum class StartOutcome : std::uint8_t {
 
 enum class RefusalCause : std::uint8_t {
   other,
-  directory,     ///< Its fault is the whole error.
-  no_answer,     ///< The member needs a replacement, and no other member answers.
-  failing_disk,  ///< The member was replaced too often on this disk.
+  directory,       ///< Its fault is the whole error.
+  no_answer,       ///< The member needs a replacement, and no other member answers.
+  failing_disk,    ///< The member was replaced too often on this disk.
+  second_cluster,  ///< The member has begun a second cluster, or would begin one.
 };
 
 struct Decision {
@@ -83,6 +89,9 @@ std::optional<net::PeerInquiry::Subject> inquiry_of(const Configuration& flags, 
 bool answers_as_empty(const Situation& situation);
 /// Whether the roster is of the process's own cluster. `token`: that of the sender's flags.
 bool is_own(const Configuration& flags, const DirectoryState& directory, const net::Roster& roster, TokenHash token);
+
+/// Whether the flags would bootstrap a cluster of one, but the caller has another directory in that member's place.
+bool is_contradicted_by(const Configuration& flags, const DirectoryState& directory, const net::Introduction& caller);
 
 /// Whether the sender has bootstrapped its cluster alone.
 bool is_from_founder(const net::Roster& roster);

@@ -29,6 +29,8 @@ struct Case {
   Case& forced() { return flags.member.forces_new_cluster = true, *this; }
   Case& existing() { return flags.starts_new_cluster = false, *this; }
   Case& alone() { return flags.initial_cluster.resize(1), *this; }
+  Case& listening_at(std::string host) { return flags.member.peer_addresses = {{std::move(host), 1}}, *this; }
+  Case& exposed() { return alone().listening_at("0.0.0.0"); }
   Case& mistaken() { return flags.bootstrap_mistake = "no such name", *this; }
   Case& unresolved() {
     return flags.member.other_spelling = {"http://m1:1"}, answers.lacks_own_address = true, mistaken();
@@ -41,6 +43,7 @@ struct Case {
   }
   Case& sound() { return holds(DirectoryState::Kind::sound); }
   Case& removed() { return holds(DirectoryState::Kind::removed); }
+  Case& marked() { return holds(DirectoryState::Kind::second_cluster, marked_as_second_cluster()); }
   Case& damaged() { return holds(DirectoryState::Kind::damaged, port::damage_error("a bad sector")); }
   Case& without_log() { return damaged(), directory.owner = {{}, {}, own_data()}, *this; }
   Case& restored() { return sound(), directory.owner.data_id = DataId(5), *this; }
@@ -49,8 +52,13 @@ struct Case {
     const net::Roster roster{{MemberId(22), cluster == ClusterId() ? initial().cluster : cluster, DataId(8)},
                              {{listed, {url(place)}, data_id}, {MemberId(22), {url(2)}}, {MemberId(33), {url(3)}}}};
     answers.rosters.push_back(roster);
+    if (is_contradicted_by(flags, directory, {roster, token})) answers.is_contradicted = true;
     if (is_own(flags, directory, roster, token)) answers.own_clusters.insert(roster.from.cluster);
     return *this;
+  }
+  Case& hears_etcd(MemberId called, ClusterId cluster) {
+    const net::Roster roster{{.cluster = cluster}, {{called, {}, DataId::under_etcd()}}};
+    return answers.is_contradicted = is_contradicted_by(flags, directory, {roster}), *this;
   }
   Case& is_listed() { return hears(initial().self, own_data()); }
   Case& is_listed_anew() { return hears(initial().self, {}); }
@@ -172,8 +180,49 @@ std::vector<Row> rows() {
   };
 }
 
+/// The first member of a grown cluster has lost its data.
+std::vector<Row> second_cluster_rows() {
+  using enum StartOutcome;
+  const MemberId self = Case().initial().self;
+  const MemberId next(11);
+  const ClusterId other(9);
+  const TokenHash token = token_of(Case().flags);
+  const auto flag = [] { return Case().rejoins(); };
+  return {
+      {1, Case().exposed().sound(), run},
+      {5, Case().alone().marked(), refuse, "stop those other members, and delete the file member/second_cluster"},
+      {5, Case().marked().existing(), refuse, "member/second_cluster"},
+      {5, flag().alone().marked().forced(), refuse, "member/second_cluster"},
+      {6, Case().exposed().mistaken(), refuse, "no such name"},
+      {7, Case().alone().listening_at("localhost"), bootstrap},
+      {7, Case().listening_at("0.0.0.0"), bootstrap},
+      {7, Case().promised(true), bootstrap},
+      {7, Case().exposed().after(1), wait},
+      {7, Case().exposed().forced(), wait},
+      {7, Case().exposed().after(2), bootstrap},
+      {7, Case().exposed().hears(next, DataId(6), other).after(2), bootstrap},
+      {7, Case().exposed().is_not_listed().after(2), bootstrap},
+      {7, Case().exposed().hears_etcd(next, other).after(2), bootstrap},
+      {9, Case().exposed().is_listed(), refuse, "stop those members, and delete the file 'rejoining'"},
+      {9, Case().exposed().is_listed_anew(), refuse, "a second cluster"},
+      {9, Case().exposed().forced().is_listed(), refuse, "a second cluster"},
+      {9, Case().exposed().hears(next, DataId(6)), refuse, "a second cluster"},
+      {9, Case().exposed().hears(self, DataId(6), {}, {}, 4), refuse, "a second cluster"},
+      {9, Case().exposed().hears(next, DataId(6), other, token), refuse, "a second cluster"},
+      {9, Case().exposed().hears(next, Case().own_data(), other), refuse, "a second cluster"},
+      {9, Case().exposed().hears_etcd(self, other), refuse, "a second cluster"},
+      {9, Case().exposed().hears_etcd(next, Case().alone().initial().cluster), refuse, "a second cluster"},
+      {9, Case().alone().promised(true), refuse, "a second cluster"},
+      {14, flag().alone().marked().is_listed_with_other_data(), ask},
+      {14, flag().alone().marked().hears(next, DataId(6), other, token), ask},
+      {17, flag().alone().marked().after(2), refuse, "member/second_cluster"},
+      {19, flag().alone().hears_etcd(self, other).promised(false).after(2), wait, "which run etcd"},
+  };
+}
+
 TEST_CASE("each rule of a start has its outcome") {
-  const std::vector<Row> all = rows();
+  std::vector<Row> all = rows();
+  for (Row& row : second_cluster_rows()) all.push_back(std::move(row));
   for (const Row& row : all) {
     const Decision decision = row.situation.decision();
     INFO("rule ", row.rule, ", case ", &row - all.data(), ": ", decision.why);
@@ -217,8 +266,21 @@ TEST_CASE("a dropped password refuses each initial member of a new cluster, and 
 
 TEST_CASE("only a member list with another directory at its URL keeps a lone member from booting") {
   CHECK(Case().rejoins().alone().sound().is_listed_with_other_data().decision().is_contradicted);
+  const TokenHash token = token_of(Case().flags);
+  CHECK(Case().rejoins().alone().sound().hears(MemberId(11), {}, ClusterId(9), token).decision().is_contradicted);
   CHECK_FALSE(Case().rejoins().alone().sound().is_listed().decision().is_contradicted);
   CHECK_FALSE(Case().rejoins().alone().sound().after(2).decision().is_contradicted);
+}
+
+TEST_CASE("without --auto-rejoin, a first start listens only if a peer URL is beyond loopback") {
+  const auto listens_with = [](const std::string& advertised) {
+    Case one = Case().alone().listening_at("127.0.0.1");
+    one.flags.advertise_peer_urls = {advertised};
+    return listens(one.flags, one.directory);
+  };
+  for (const char* local : {"http://localhost:1", "https://127.3.2.1:1", "http://[::1]:1", "unix://peer:1"})
+    CHECK_FALSE(listens_with(local));
+  for (const char* remote : {"http://m1:1", "https://192.0.2.1:1"}) CHECK(listens_with(remote));
 }
 
 TEST_CASE("a joining member takes its id, the cluster's id and its peers from a member's answer") {

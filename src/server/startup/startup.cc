@@ -6,6 +6,7 @@
 #include "core/base/text.h"
 #include "net/peer/url_match.h"
 #include "server/startup/bootstrap.h"
+#include "storage/marks.h"
 
 namespace metastore::server {
 namespace {
@@ -45,6 +46,8 @@ void Startup::begin() {
   last_outline_ = outline_ = outline_of(ports_.files);
   if (const Status<Decision> status = listen(); !status) return end(status.error());
   if (directory_.kind == DirectoryState::Kind::sound) return;
+  if (!flags_.member.config.replaces_members)
+    return ports_.logger.log({{LogLevel::info, "listening for an existing cluster before the bootstrap", {}}});
   ports_.logger.log({{directory_.kind == DirectoryState::Kind::empty ? LogLevel::info : LogLevel::warn,
                       "looking for a place in the cluster",
                       {{"reason", directory_.reason()}}}});
@@ -76,7 +79,9 @@ void Startup::run() {
   std::erase_if(own,
                 [this](const net::Roster& roster) { return !answers_.own_clusters.contains(roster.from.cluster); });
   take_spelling(own);
-  ports_.loop.run_at(*this, ports_.loop.now() + between_inquiries);
+  const Duration left = listening_time - answers_.listened;
+  const bool ends_sooner = !flags_.member.config.replaces_members && left > Duration() && left < between_inquiries;
+  ports_.loop.run_at(*this, ports_.loop.now() + (ends_sooner ? left : between_inquiries));
   // Files that are being copied in must not pass for damaged ones.
   if (last_outline_ != outline_) return port_->ask_for({});
   Decision decision = decide({flags_, directory_, answers_});
@@ -159,6 +164,8 @@ void Startup::on_call(const net::WaitingPort::Call& call) {
 }
 
 void Startup::on_roster(const net::Roster& roster, TokenHash token) {
+  if (is_contradicted_by(flags_, directory_, {roster, token})) answers_.is_contradicted = true;
+  if (!net::has_sender(roster)) return;
   const net::WaitingPort::Place sender{roster.from.cluster, roster.from.member};
   if (heard_.size() >= rosters_max && !heard_.contains(sender)) return;
   heard_[sender] = {roster, ports_.loop.now()};
@@ -268,8 +275,15 @@ Result<std::optional<MemberOptions>, std::string> Startup::finish() {
     ports_.logger.log({{LogLevel::info, "the data directory has changed; reading it again", {}}});
     return std::optional<MemberOptions>();
   }
-  if (decision_->outcome == StartOutcome::refuse) return decision_->why;
-  if (decision_->outcome == StartOutcome::run || !listens()) return std::optional(options_of(*decision_));
+  if (decision_->outcome == StartOutcome::refuse) {
+    // The members may be out of reach during the next start.
+    const bool must_remember = decision_->cause == RefusalCause::second_cluster &&
+                               directory_.kind == DirectoryState::Kind::empty && !directory_.promise.has_asked;
+    const port::StorageStatus kept = must_remember ? write_promise(ports_.files, {.has_asked = true}) : Done{};
+    return kept ? decision_->why : decision_->why + ". Also, " + kept.error().message();
+  }
+  if (decision_->outcome == StartOutcome::run || !listens() || !flags_.member.config.replaces_members)
+    return std::optional(options_of(*decision_));
   LogLine line{LogLevel::info,
                "found a place in the cluster",
                {{"local-member-id", hexadecimal(decision_->new_cluster->self.value())}}};
@@ -306,8 +320,9 @@ bool Startup::on_boot_failed(const port::StorageError& error) {
   using enum port::StorageError::Kind;
   if (!rejoins(flags_) || decision_->outcome != StartOutcome::run || (error.kind != damage && error.kind != foreign))
     return false;
-  directory_.kind = error.kind == damage ? DirectoryState::Kind::damaged : DirectoryState::Kind::removed;
-  directory_.fault = error.kind == damage ? error : port::StorageError{"this directory has begun a second cluster"};
+  if (error.kind == foreign && !storage::mark(ports_.files, storage::second_cluster_path)) return false;
+  directory_.kind = error.kind == damage ? DirectoryState::Kind::damaged : DirectoryState::Kind::second_cluster;
+  directory_.fault = error.kind == damage ? error : marked_as_second_cluster();
   begin();
   return true;
 }

@@ -12,15 +12,18 @@ server::Configuration Launcher::flags(const MemberSettings& settings) const {
   server::Configuration flags = configuration_of(
       around_.plan, settings, {number_, !machine_.is_newcomer() && (tuning.rejoins || !disks_.has_data()), level});
   flags.advertise_peer_urls = {machine_.peer_url()};
-  for (server::ListenAddress& address : flags.member.peer_addresses)
+  for (server::ListenAddress& address : flags.member.peer_addresses) {
     address.port = net::parse_peer_url(machine_.peer_url())->port;
+    if (has_plain_flags_) address.host = "0.0.0.0";
+  }
   // As in a chart that was scaled up.
   if (tuning.rejoins && around_.plan.seed % 2 == 0) flags.starts_new_cluster = true;
   if (number_ == tuning.stale_flags && disks_.has_ever_run()) {
     flags.initial_cluster = {{flags.member.config.name, flags.advertise_peer_urls}};
     flags.starts_new_cluster = true;
   }
-  if (number_ == tuning.without_rejoin && disks_.has_run()) flags.member.config.replaces_members = false;
+  if (has_plain_flags_ || (number_ == tuning.without_rejoin && disks_.has_run()))
+    flags.member.config.replaces_members = false;
   flags.member.forces_new_cluster = disks_.is_forced();
   return flags;
 }
@@ -114,6 +117,7 @@ Launcher::Booted Launcher::boot_stray(const server::MemberOptions& options) {
                                    "stray " + std::to_string(number_) + " " + std::to_string(starts_));
   const Status<server::BootError> booted = stray_->boot(options);
   if (booted) {
+    ++stray_boots_;
     process_.reset();
     return Booted::goes_on;
   }
@@ -130,7 +134,9 @@ void Launcher::on_start_refused(const std::string& why, std::string_view damaged
   ++refused_bootstraps_;
   around_.trace.add(around_.world.now(), "machine " + std::to_string(number_), "does not start: " + why);
   if (process_->has_disk_failed() || disks_.is_forced()) return;
-  if (!process_->startup().listens()) {
+  if (cause == server::RefusalCause::second_cluster && disks_.has_ever_run() && !disks_.has_run()) {
+    ++second_cluster_refusals_;
+  } else if (!process_->startup().listens()) {
     if (disks_.is_on_own_disk() && around_.plan.newcomers == 0)
       around_.oracles.fail({Oracle::boots_or_refuses, around_.world.now(), "a start was refused: " + why});
   } else if (cause != server::RefusalCause::no_answer && cause != server::RefusalCause::failing_disk) {

@@ -38,6 +38,12 @@ class Launcher {
   bool runs_stray() const { return stray_ != nullptr; }
   bool has_stray_stopped() const { return runs_stray() && stray_->has_stopped(); }
 
+  /// Later starts lack --auto-rejoin, and listen for peers on all addresses, as kubeadm's first member does.
+  void set_plain_flags(bool are_plain) { has_plain_flags_ = are_plain; }
+  std::uint64_t stray_boots() const { return stray_boots_; }
+  /// The starts that were refused because they would serve a second cluster.
+  std::uint64_t second_cluster_refusals() const { return second_cluster_refusals_; }
+
   enum class Booted : std::uint8_t {
     tried,    ///< The member runs, or the process has ended.
     goes_on,  ///< The process waits, or runs a stray.
@@ -67,7 +73,10 @@ class Launcher {
   Calling<&Launcher::end_start> unasked_{*this};
   std::optional<StartingProcess> process_;
   std::unique_ptr<Stray> stray_;
+  bool has_plain_flags_ = false;
   std::uint64_t starts_ = 0;
+  std::uint64_t stray_boots_ = 0;
+  std::uint64_t second_cluster_refusals_ = 0;
   std::uint64_t empty_starts_ = 0;
   std::uint64_t refused_bootstraps_ = 0;
   std::uint64_t second_clusters_ = 0;

@@ -59,10 +59,6 @@ void DiskLosses::undo() {
       act({number, !machine.disks().has_run() && (is_varied || machine.disks().has_stray()) ? give_back : mount});
     }
   }
-  // With stale flags, a second cluster has another id, and only an operator finds it.
-  const std::uint64_t number = plan_.tuning.stale_flags;
-  if (number != 0 && number <= plan_.machines() && plan_.members > 1 && machine_at(number).disks().has_stray())
-    act({number, wipe});
 }
 
 bool DiskLosses::make_mistake() {

@@ -29,7 +29,7 @@ class DiskLosses final : private FaultContext, private port::Task {
  private:
   void run() override;
   void decide(const LoseDisk& loss);
-  /// Undoes the last mistake, and wipes second clusters that nothing else would stop.
+  /// Undoes the last mistake.
   void undo();
   /// Begins a fault that is undone later. Returns false if none is possible now.
   bool make_mistake();

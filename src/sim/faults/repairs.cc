@@ -13,6 +13,7 @@ namespace {
 constexpr const char* found_mark = "mark: scrubs that found damage";
 constexpr const char* backup_mark = "mark: backups that failed for damage";
 constexpr const char* scrubbed_mark = "mark: members replaced after a scrub";
+constexpr const char* refused_mark = "mark: wiped first members that began no second cluster";
 constexpr const char* stopped_mark = "mark: second clusters that stopped by themselves";
 constexpr const char* split_mark = "mark: members replaced after a second cluster";
 constexpr const char* majority_mark = "mark: corruption verdicts of a majority";
@@ -20,8 +21,8 @@ constexpr const char* tie_mark = "mark: corruption verdicts without a majority";
 constexpr const char* start_mark = "mark: corruption verdicts at a start";
 constexpr const char* outvoted_mark = "mark: members replaced after a corruption verdict";
 
-/// A member dials each peer at least once a second.
-constexpr Duration time_to_be_called = Duration::seconds(3);
+/// A member dials each peer at least once a second. With longer delays, its roster may miss a first start's 1.5 s.
+constexpr Duration prompt_delay_max = Duration::milliseconds(80);
 
 bool can_restart(const Machine& machine, Prng prng) {
   FilesSim copy(prng);
@@ -52,6 +53,8 @@ void Repairs::begin(Duration bound) {
 
 void Repairs::run() {
   if (has_taken(bound_)) return fail("it takes too long until " + std::string(awaited_));
+  if (stray_boots_max_ && victim().launcher().stray_boots() > *stray_boots_max_)
+    return fail("it serves a second cluster while the operator waits until " + std::string(awaited_));
   (this->*step_)();
   if (!is_over()) timer_ = world_.after(draw_odd_pause(prng_, {}, plan_.heartbeat_interval), *this);
 }
@@ -122,6 +125,7 @@ void Repairs::see_replacement() {
   if (leader.raft().conf_state().voters.size() != voters_) return fail("its replacement changes the number of voters");
   if (leader.applier().alarms().is_raised(kv::AlarmType::corrupt)) return fail("the alarm outlasts its replacement");
   counts_.add(std::string(cause_), 1);
+  stray_boots_max_.reset();
   go_on();
 }
 
@@ -195,32 +199,58 @@ void Repairs::grow() {
     const auto number = static_cast<std::uint64_t>(spare - machines_.begin()) + 1;
     return operator_.perform(ChangeMembers{leader_, ChangeMembers::Kind::add, number});
   }
+  if (plan_.peers.network.delay_max > prompt_delay_max) return split_off();
+  victim().launcher().set_plain_flags(true);
+  disk_losses_.perform({victim_, LoseDisk::Kind::wipe});
+  stray_boots_max_ = victim().launcher().stray_boots();
+  await_refusal(&Repairs::see_first_start, "the wiped member exits beside its running cluster");
+}
+
+void Repairs::await_refusal(Step step, std::string_view what) {
+  refusals_ = victim().launcher().second_cluster_refusals();
+  await(step, what);
+}
+
+void Repairs::see_first_start() {
+  if (!is_refused()) return;
+  counts_.add(refused_mark, 1);
+  CutLinks cut;
+  partitions_.isolate(victim_, cut);
+  partitions_.perform(cut);
+  await_refusal(&Repairs::see_start_out_of_reach, "the wiped member exits although it is cut off");
+}
+
+void Repairs::see_start_out_of_reach() {
+  if (is_refused()) split_off();
+}
+
+void Repairs::split_off() {
+  has_plain_flags_ = prng_.chance(1, 2);
+  victim().launcher().set_plain_flags(has_plain_flags_);
   CutLinks cut;
   partitions_.isolate(victim_, cut);
   partitions_.perform(cut);
   disk_losses_.perform({victim_, LoseDisk::Kind::wipe});
+  stray_boots_max_.reset();
   await(&Repairs::see_second_cluster, "the member that is cut off begins a second cluster");
 }
 
 void Repairs::see_second_cluster() {
   if (!victim().launcher().runs_stray() || !prng_.chance(1, 8)) return;
   partitions_.perform(Mend{});
+  stray_boots_max_ = victim().launcher().stray_boots();
   await(&Repairs::see_second_cluster_end, "the second cluster stops");
 }
 
 void Repairs::see_second_cluster_end() {
-  if (plan_.members == 1) {
-    if (victim().launcher().runs_stray()) return;
-    counts_.add(stopped_mark, 1);
-  } else {
-    // With stale flags, the second cluster has another id, and only an operator finds it.
-    if (!has_taken(time_to_be_called)) return;
-    if (victim().disks().has_stray()) {
-      disk_losses_.perform({victim_, LoseDisk::Kind::wipe});
-      return await(step_, "the wiped member is called");
-    }
-    if (victim().is_down()) return;
-  }
+  if (victim().launcher().runs_stray()) return;
+  counts_.add(stopped_mark, 1);
+  await_refusal(&Repairs::see_marked_start, "the second cluster refuses to start");
+}
+
+void Repairs::see_marked_start() {
+  if (has_plain_flags_ && !is_refused()) return;
+  victim().launcher().set_plain_flags(false);
   cause_ = split_mark;
   await(&Repairs::see_replacement, "the member of the second cluster is replaced");
 }
@@ -340,7 +370,8 @@ void Repairs::count(Counts& counts) const {
   add(plan_.ends_with_scrub, found_mark);
   add(plan_.ends_with_scrub, backup_mark);
   add(plan_.ends_with_scrub && tuning.rejoins, scrubbed_mark);
-  add(plan_.ends_with_second_cluster && plan_.members == 1, stopped_mark);
+  add(plan_.ends_with_second_cluster && plan_.peers.network.delay_max <= prompt_delay_max, refused_mark);
+  add(plan_.ends_with_second_cluster, stopped_mark);
   add(plan_.ends_with_second_cluster, split_mark);
   add(plan_.ends_with_corruption, majority_mark);
   add(plan_.ends_with_corruption, tie_mark);

@@ -43,8 +43,14 @@ class Repairs final : private FaultContext, private port::Task {
   void see_scrub();
   void see_mended();
   void grow();
+  void await_refusal(Step step, std::string_view what);
+  bool is_refused() const { return victim().launcher().second_cluster_refusals() > refusals_; }
+  void see_first_start();
+  void see_start_out_of_reach();
+  void split_off();
   void see_second_cluster();
   void see_second_cluster_end();
+  void see_marked_start();
   void corrupt();
   void see_verdict();
   /// Whether only the suspects have an alarm or refuse keys. Otherwise it fails the run.
@@ -89,6 +95,9 @@ class Repairs final : private FaultContext, private port::Task {
   std::string_view cause_;            ///< The mark of the replacement under way.
   std::optional<BackupCall> backup_;  ///< Of the damaged victim.
   std::uint64_t restored_ = 0;
+  std::optional<std::uint64_t> stray_boots_max_;  ///< Of the victim, while it must not serve a second cluster.
+  std::uint64_t refusals_ = 0;                    ///< Of the victim's starts, before the step.
+  bool has_plain_flags_ = false;
   Counts counts_;
 };
 

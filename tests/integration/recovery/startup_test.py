@@ -54,7 +54,8 @@ class Starting(unittest.TestCase):
 
     def restore(self, member, source, token):
         wipe(member)
-        flags = [word for word in member.command() if word.startswith(("--name", "--data", "--initial"))]
+        wanted = ("--name", "--data", "--initial-advertise", "--initial-cluster=")
+        flags = [word for word in member.command() if word.startswith(wanted)]
         subprocess.run([METASTORE, "snapshot", "restore", source, *flags, f"--initial-cluster-token={token}"],
                        check=True, capture_output=True)
 
@@ -113,7 +114,7 @@ class SecondCluster(Starting):
         self.assertEqual(1, first.process.wait(READY_SECONDS))
         self.assertIn("began a new cluster on an empty data directory", first.log())
         self.assertNotIn("storage failed", first.log())
-        self.assertEqual([], [name for name in names_in(first) if name not in (*before, "trace.kept")])
+        self.assertEqual({"second_cluster"}, set(names_in(first)) - {*before, "trace.kept"})
         self.assert_serves(others[0])
 
     def test_it_stops_when_the_real_members_call_but_a_restored_member_does_not(self):
@@ -124,6 +125,38 @@ class SecondCluster(Starting):
         self.assert_serves(first.start())
         wait_until(lambda: "runs on another data directory" in first.log())
         self.assert_serves(first)
+
+    def test_its_exit_holds_until_the_mark_is_deleted_and_its_data_can_be_saved(self):
+        first, *others = self.grow()
+        self.bootstrap_again(first, others)
+        for member in others:
+            member.kill()
+        for flags in [], ["--force-new-cluster"], [FLAG]:
+            first.arguments = flags
+            self.assertEqual(1, exit_status(first))
+            self.assertIn("delete the file member/second_cluster", first.log().splitlines()[-1])
+        self.assertEqual(2, first.log().count("ready to serve client requests"))
+        subprocess.run([METASTORE, "snapshot", "save", f"{first.directory}/saved.db", "--data-dir",
+                        first.data_directory], check=True, capture_output=True)
+        Path(first.data_directory, "member/second_cluster").unlink()
+        self.assertEqual(0, etcdctl(first.start().endpoint, "put", "new", "value")[0])
+
+    def test_it_stops_for_a_restored_cluster_with_another_id_and_the_flag_replaces_it(self):
+        first, *others = members = self.grow(FLAG)
+        saved, first_flags = self.save(first), first.initial_cluster
+        for member in members:
+            member.initial_cluster = others[-1].initial_cluster
+            self.restore(member, saved, "restored")
+        for member in members:
+            member.start(wait=False)
+        for member in members:
+            self.assert_serves(member)
+        first.initial_cluster = first_flags
+        first.arguments.remove(FLAG)
+        self.bootstrap_again(first, others)
+        first.arguments.append(FLAG)
+        self.assert_serves(first.start())
+        self.assertNotIn("second_cluster", names_in(first))
 
     def test_with_the_flag_its_next_start_serves_nothing_and_is_replaced(self):
         first, *others = self.grow(FLAG)
