@@ -102,6 +102,7 @@ test('examples', python_test, args: files('examples_test.py'), kwargs: ecosystem
 test('gateway clients', python_test, args: files('gateway_clients_test.py'), kwargs: ecosystem, depends: metastore)
 test('recovery', python_test, args: files('recovery/recovery_test.py'), kwargs: quick, depends: metastore)
 test('rejoin', python_test, args: files('recovery/rejoin_test.py'), kwargs: slow, priority: 1, depends: metastore)
+test('first start', python_test, args: files('recovery/first_start_test.py'), kwargs: slow, depends: metastore)
 test('startup', python_test, args: files('recovery/startup_test.py'), kwargs: slow, priority: 1, depends: metastore)
 test('archive', python_test, args: files('recovery/archive_test.py'), kwargs: slow, depends: metastore)
 test('different data', python_test, args: files('different_data_test.py'), kwargs: quick, depends: metastore)
