@@ -41,7 +41,7 @@ inline StorageError diverged_error() {
 
 inline StorageError second_cluster_error() {
   return {
-      "this member began a new cluster on an empty data directory, but other members with the same cluster id list "
+      "this member began a new cluster on an empty data directory, but the members of an existing cluster list "
       "another directory at its URL",
       "nothing was changed. If its volume is not mounted, mount it. If its data is "
       "lost, " +
