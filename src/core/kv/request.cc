@@ -161,6 +161,8 @@ Consistency Request::consistency() const {
       [&](const RangeRequest& range) { return local_if(range.serializable); },
       [&](const TxnRequest& txn) {
         if (!is_read_only(txn)) return Consistency::proposed;
+        // A comparison has no option `serializable`, so only a range can ask for a stale state.
+        if (txn.success.empty() && txn.failure.empty()) return local_if(txn.compare.empty());
         return local_if(are_all_serializable(txn.success) && are_all_serializable(txn.failure));
       },
       [](const PutRequest&) { return Consistency::proposed; },

@@ -201,6 +201,11 @@ TEST_CASE("the consistency of a request follows from its method and its options"
         Consistency::linearizable);
   CHECK(of_txn(txn_of({operation_of(range_of("a", true))}, {operation_of(put_of("a"))})) == Consistency::proposed);
   CHECK(of_txn(txn_of({operation_of(txn_of({}))})) == Consistency::proposed);
+  pb::TxnRequest compares;
+  compares.add_compare()->set_key("a");
+  CHECK(of_txn(compares) == Consistency::linearizable);
+  *compares.add_failure() = operation_of(range_of("a", true));
+  CHECK(of_txn(compares) == Consistency::local);
 }
 
 TEST_CASE("an alarm request is read completely, and an unknown alarm number is accepted") {

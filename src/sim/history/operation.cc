@@ -253,8 +253,8 @@ bool may_be_stale(const Request& request) {
   const auto is_serializable = [](const TxnOp& action) {
     return holds_alternative<Get>(action) && get_as<Get>(action).is_serializable;
   };
-  return txn != nullptr && std::ranges::all_of(txn->success, is_serializable) &&
-         std::ranges::all_of(txn->failure, is_serializable);
+  if (txn == nullptr || (txn->success.empty() && txn->failure.empty() && !txn->comparisons.empty())) return false;
+  return std::ranges::all_of(txn->success, is_serializable) && std::ranges::all_of(txn->failure, is_serializable);
 }
 
 std::string describe(const Request& request) {

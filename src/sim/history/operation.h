@@ -258,8 +258,8 @@ bool is_about_members(const Request& request);
 std::int64_t attached_lease(const Request& request);
 /// The keys of puts that keep a value or a lease, in all branches of a transaction.
 std::vector<std::string> kept_keys(const Request& request);
-/// Whether the member may answer from its own state, however old: a serializable read, a list of leases and, as in
-/// etcd, a transaction with no other operations than serializable reads (etcd: Leases, Transactions).
+/// Whether the member may answer from its own state, however old: a serializable read, a list of leases, an empty
+/// transaction, and a transaction whose operations are all serializable reads (etcd: Leases, Transactions).
 bool may_be_stale(const Request& request);
 
 std::string describe(const Request& request);

@@ -36,6 +36,7 @@ void add_to(Wish& wish, const etcdserverpb::DeleteRangeRequest& remove) {
 
 void add_to(Wish& wish, const etcdserverpb::TxnRequest& txn) {
   for (const auto& compare : txn.compare()) wish.reads.push_back({compare.key(), compare.range_end()});
+  if (!txn.compare().empty() && txn.success().empty() && txn.failure().empty()) wish.is_ordered = true;
   for (const auto* branch : {&txn.success(), &txn.failure()}) {
     for (const auto& operation : *branch) {
       if (!operation.has_request_range()) wish.is_ordered = true;
