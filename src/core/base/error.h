@@ -53,7 +53,7 @@ enum class Outcome : std::uint8_t {
   X(invalid_sort_option, invalid_argument, "etcdserver: invalid sort option", refused)                              \
   X(compacted, out_of_range, "etcdserver: mvcc: required revision has been compacted", refused)                     \
   X(future_revision, out_of_range, "etcdserver: mvcc: required revision is a future revision", refused)             \
-  X(no_space, resource_exhausted, "etcdserver: mvcc: database space exceeded", unknown)                             \
+  X(no_space, resource_exhausted, "etcdserver: mvcc: database space exceeded", refused)                             \
   X(corrupt, data_loss, "etcdserver: corrupt cluster", refused)                                                     \
   X(lease_not_found, not_found, "etcdserver: requested lease not found", refused)                                   \
   X(lease_exists, failed_precondition, "etcdserver: lease already exists", refused)                                 \

@@ -363,9 +363,8 @@ bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effe
   if (applied.auth_line.has_value()) effects.log_lines.push_back(*applied.auth_line);
   if (!key.has_value() && is_conflict(applied)) calls_.watches.on_conflict_elsewhere();
   parts_.space.on_alarms(applied, effects);
-  if (!parts_.space.exceeds(applied, in_use_bytes, key, effects) && key.has_value()) {
-    answer_proposal(*key, applied, effects);
-  }
+  parts_.space.on_applied(applied, in_use_bytes, effects);
+  if (key.has_value()) answer_proposal(*key, applied, effects);
   return true;
 }
 

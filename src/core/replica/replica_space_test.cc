@@ -277,15 +277,15 @@ TEST_CASE("the quota is checked before the form of a request") {
   CHECK(session.ask(kv::Method::put, Bytes::copy_of("\xff")) == "undecodable");
 }
 
-TEST_CASE("a write that exceeds the quota only when applied stays, is answered with no space, and raises the alarm") {
+TEST_CASE("a write that exceeds the quota only when applied gets its real response, and raises the alarm") {
   Session session(with_quota(empty_size() + 3'000));
   session.turn({session.request(1, kv::Method::put, put("a", std::string(1'500, 'v'))),
                 session.request(2, kv::Method::put, put("b", std::string(1'500, 'v'))),
                 session.request(3, kv::Method::put, put("c", std::string(1'500, 'v')))});
   session.settle();
   CHECK(session.outcome(1) == "ok");
-  CHECK(session.outcome(2) == "no_space");
-  CHECK(session.outcome(3) == "no_space");
+  CHECK(session.outcome(2) == "ok");
+  CHECK(session.outcome(3) == "ok");
   CHECK(session.replica.status().revision == Revision(4));
   CHECK(session.alarms() == "NOSPACE 7");
 

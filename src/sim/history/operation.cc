@@ -203,8 +203,6 @@ bool is_refusal(std::string_view error) {
       "etcdserver: request timed out, possibly due to connection lost",
       "etcdserver: leader changed",
       "etcdserver: server stopped",
-      // Also returned for a request that was applied and exceeded the quota.
-      "etcdserver: mvcc: database space exceeded",
       "context deadline exceeded",
       "metastore: the request was executed, but its reply is too large or too slow",
   };

@@ -39,17 +39,14 @@ void SpaceAlarm::refuse(Instant now, const ClientRequest& client, Effects& effec
   is_wanted_ = true;
 }
 
-bool SpaceAlarm::exceeds(const kv::Applied& applied, std::uint64_t in_use_bytes, std::optional<Waiting::Key> key,
-                         Effects& effects) {
+void SpaceAlarm::on_applied(const kv::Applied& applied, std::uint64_t in_use_bytes, Effects& effects) {
   if (applied.reply.ok() && applied.cost > 0 && state_.is_memory_full() && !state_.is_learner()) is_wanted_ = true;
-  if (!applied.reply.ok() || quota_.has_room(in_use_bytes, applied.cost)) return false;
+  if (!applied.reply.ok() || quota_.has_room(in_use_bytes, applied.cost)) return;
   if (!is_wanted_ && !proposed_.has_value()) {
     effects.log_lines.push_back(
         {LogLevel::warn, "message exceeded backend quota; raising alarm", {{"quota-size-bytes", quota_.bytes()}}});
   }
   is_wanted_ = true;
-  if (key.has_value()) refused_.push_back(*key);
-  return true;
 }
 
 void SpaceAlarm::on_alarms(const kv::Applied& applied, Effects& effects) {

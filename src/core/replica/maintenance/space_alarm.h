@@ -1,6 +1,6 @@
 // Enforces the quota of the state. A write without room raises the alarm NOSPACE. Its client is refused after that, so
 // that it finds the alarm when it looks. The alarm stays until an operator clears it (etcd: Quota and alarms).
-// A voter whose memory is full raises it too. Entries before the alarm's entry are applied as usual.
+// A voter whose memory is full raises it too. Entries before the alarm's entry are applied and answered as usual.
 //
 // With Config::heals_quota, a member clears its alarm once enough is free, because only it knows its memory. The leader
 // clears those of members that cannot.
@@ -44,10 +44,8 @@ class SpaceAlarm {
   void on_file(std::uint64_t unused_bytes) { quota_.on_file(kv::size_in_use(*state_.applier), unused_bytes); }
   void on_defragmented() { quota_.on_defragmented(kv::size_in_use(*state_.applier)); }
   void on_alarms(const kv::Applied& applied, Effects& effects);
-  /// Whether the applied write exceeded the quota, `in_use_bytes` being the size before it. If so, the client of `key`
-  /// is refused once the alarm is raised.
-  bool exceeds(const kv::Applied& applied, std::uint64_t in_use_bytes, std::optional<Waiting::Key> key,
-               Effects& effects);
+  /// Wants the alarm if the write has exceeded the quota. `in_use_bytes` is the size before the write.
+  void on_applied(const kv::Applied& applied, std::uint64_t in_use_bytes, Effects& effects);
   /// Proposes to raise or to clear the alarm, if that is due.
   void run(Instant now, Effects& effects);
   void on_replaced() { on_file(0); }

@@ -19,6 +19,7 @@ namespace {
 constexpr std::string_view compacted_error = "etcdserver: mvcc: required revision has been compacted";
 constexpr std::string_view missing_error = "etcdserver: key not found";
 constexpr std::string_view learner_error = "etcdserver: rpc not supported for learner";
+constexpr std::string_view no_space_error = "etcdserver: mvcc: database space exceeded";
 constexpr std::string_view future_error = "etcdserver: mvcc: required revision is a future revision";
 
 Violation violation(const Operation& operation, std::string why) {
@@ -376,7 +377,8 @@ class SerializabilityCheck {
   std::optional<Violation> check_error(const Operation& operation) const {
     if (operation.ending != Ending::refused) return std::nullopt;
     const std::string_view error = operation.error;
-    if (is_about_load(error)) return std::nullopt;
+    // The oracle calls/no-needless-refusal checks the causes of these.
+    if (is_about_load(error) || error == no_space_error) return std::nullopt;
     // The oracle calls/no-needless-refusal checks that the member stops because it was removed.
     if (error == "etcdserver: no leader" &&
         history_.was(History::Spell::stopping, operation.member, operation.invoked, operation.returned)) {
