@@ -42,6 +42,18 @@ def ranges_in(request, response):
             yield from ranges_in(operation["request_txn"], result["response_txn"])
 
 
+def with_sort_orders(message):
+    """The request that makes etcd give our response to `message`."""
+    if isinstance(message, list):
+        return [with_sort_orders(item) for item in message]
+    if not isinstance(message, dict):
+        return message
+    is_cut = message.get("limit", 0) > 0 and message.get("sort_target", 0) not in ("KEY", 0)
+    if is_cut and message.get("sort_order", 0) in ("NONE", 0) and listed("sorts all keys before the limit is applied"):
+        return message | {"sort_order": "ASCEND"}
+    return {name: with_sort_orders(value) for name, value in message.items()}
+
+
 def answers(side, method, request):
     """All responses of a stream with one request."""
     stream = side.open(method, request)
@@ -151,7 +163,7 @@ class History:
             f"{str(what)[:3000]}\n  ours:   {ours}\n  theirs: {theirs}")
 
     def ask(self, method, request):
-        ours, theirs = (side.call(method, request) for side in self.sides)
+        ours, theirs = self.ours.call(method, request), self.theirs.call(method, with_sort_orders(request))
         self.counts.update(operations=1, errors="code" in theirs)
         self.draw.revision = max(self.draw.revision, int(theirs.get("header", {}).get("revision", 0)))
         self.allow_differences(method, request, ours, theirs)
@@ -224,7 +236,7 @@ class History:
         ours, theirs = (joined(answers(side, "RangeStream", request)) for side in self.sides)
         is_cut = "more" in ours or len(ours.get("kvs", [])) > 10
         if is_cut and request.get("sort_target", 0) not in ("KEY", 0) and listed("loses and repeats keys"):
-            theirs = self.theirs.call("Range", request)
+            theirs = self.theirs.call("Range", with_sort_orders(request))
         self.allow_differences("Range", request, ours, theirs)
         self.expect(("RangeStream", request), ours, theirs)
 

@@ -63,9 +63,8 @@ bool passes(const RangeRequest& request, Record record) {
 }
 
 std::uint64_t fetch_limit(const RangeRequest& request) {
-  const bool is_natural = request.sort_order == SortOrder::none ||
-                          (request.sort_target == SortTarget::key && request.sort_order == SortOrder::ascend);
-  if (request.limit <= 0 || !is_natural || has_filters(request)) return std::numeric_limits<std::uint64_t>::max();
+  if (request.limit <= 0 || !is_in_key_order(request) || has_filters(request))
+    return std::numeric_limits<std::uint64_t>::max();
   return static_cast<std::uint64_t>(request.limit) + 1;  // One more, to find out whether there is more.
 }
 

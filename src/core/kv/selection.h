@@ -15,8 +15,7 @@ bool has_filters(const RangeRequest& request);
 /// Whether the record passes the revision filters of the request.
 bool passes(const RangeRequest& request, mvcc::Record record);
 
-/// How many records to read in key order before filters and sort are applied. Quirk: a sort by anything but the key,
-/// without a sort order, sorts only these records, although it would need all.
+/// How many records to read in key order before filters and sort are applied.
 std::uint64_t fetch_limit(const RangeRequest& request);
 
 /// Whether the answer is in key order, so that nothing must be sorted.

@@ -75,7 +75,10 @@ void TxnBounds::add(const RangeRequest& request) {
   const Revision revision = request.revision > 0 ? Revision(request.revision) : store_.current_revision();
   if (request.count_only) return add_count(request.range, revision);
   ++keys_;
-  const std::uint64_t limit = fetch_limit(request);
+  // A verdict must never change, so a range without a sort order counts as one in key order.
+  RangeRequest counted = request;
+  if (counted.sort_order == SortOrder::none) counted.sort_target = SortTarget::key;
+  const std::uint64_t limit = fetch_limit(counted);
   std::uint64_t fetched = 0;
   std::uint64_t bytes = 0;
   std::uint64_t largest_bytes = 0;

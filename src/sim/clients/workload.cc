@@ -193,6 +193,7 @@ Get Workload::draw_get(bool is_list) {
   get.is_keys_only = prng_.chance(1, 5);
   get.is_descending = prng_.chance(1, 5);
   if (rarities_.chance(1, 4)) get.sorted_by = static_cast<SortBy>(rarities_.below(5));
+  get.lacks_order = get.sorted_by != SortBy::key && !get.is_descending && rarities_.chance(1, 2);
   for (std::int64_t* bound :
        {&get.create_revision_min, &get.create_revision_max, &get.mod_revision_min, &get.mod_revision_max}) {
     if (rarities_.chance(1, 16)) *bound = rarities_.between(1, history_.newest_revision());

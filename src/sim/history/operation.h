@@ -50,8 +50,7 @@ struct Get {
   std::int64_t create_revision_max = 0;
   std::int64_t mod_revision_min = 0;
   std::int64_t mod_revision_max = 0;
-  /// The request names no order. etcd then sorts only the first keys, one more than the limit (etcd: Ranges).
-  bool lacks_order = false;
+  bool lacks_order = false;  ///< The request names no order, which means ascending.
   bool is_streamed = false;  ///< By RangeStream.
 };
 bool has_bounds(const Get& get);

@@ -13,7 +13,8 @@ constexpr std::string_view empty_key = "etcdserver: key is not provided";
 std::string_view keys_error(const Get& get) {
   if (get.keys.begin.empty()) return empty_key;
   if (!get.is_streamed) return "";
-  if (get.sorted_by != SortBy::key || get.is_descending) return "RangeStream does not support custom sort orders";
+  if ((get.sorted_by != SortBy::key && !get.lacks_order) || get.is_descending)
+    return "RangeStream does not support custom sort orders";
   return has_bounds(get) ? "RangeStream does not support revision filters" : "";
 }
 std::string_view keys_error(const Put& put) {

@@ -78,7 +78,7 @@ class Model::Evaluation {
       return (least != 0 && number < least) || (most != 0 && number > most);
     };
     const bool is_by_key = get.sorted_by == SortBy::key;
-    const bool takes_first = get.limit > 0 && (is_by_key || (get.lacks_order && !has_bounds(get)));
+    const bool takes_first = get.limit > 0 && is_by_key;
     std::vector<ListedVersion> listed;
     const auto add = [&](const std::string& key, const Version& kv) {
       if (!is_out(kv.create_revision, get.create_revision_min, get.create_revision_max) &&
