@@ -341,7 +341,13 @@ class History:
             for one in self.streams[0]:
                 one.stream.send({"create_request": request})
         ids = [one.read_until(lambda response: "created" in response) for one in self.streams[-1]]
-        self.expect(request, *(one.received[ids[0]][-1:] for one in self.streams[-1]))
+        ours, theirs = (one.received[ids[0]][-1] for one in self.streams[-1])
+        before_start = str(max(request.get("start_revision", 0) - 1, 1))
+        if not self.is_json and "start_revision" in request and ours["header"]["revision"] == before_start:
+            listed("the header of `created` has the revision before its start")
+            assert int(before_start) <= int(theirs["header"]["revision"]), theirs
+            theirs["header"]["revision"] = before_start
+        self.expect(request, ours, theirs)
         if ids[0] != -1:
             self.watchers.append(Watcher(self.streams[-1], ids[0], request, self.draw.compacted))
             for one in self.streams[-1] if keeps_responses else ():

@@ -14,6 +14,23 @@ constexpr std::string_view required_revision_compacted = "etcdserver: mvcc: requ
 constexpr std::string_view range_is_empty = "mvcc: watcher range is empty";
 constexpr std::string_view duplicate_id = "mvcc: duplicate watch ID provided on the WatchStream";
 
+/// Whether the watcher lacks an event that has already happened. If its filters have dropped `looks` changes, the
+/// answer is yes, which is the safe one.
+bool is_owed_events(const Watcher& watcher, const mvcc::Store& store, std::uint64_t looks) {
+  const Revision current = store.current_revision();
+  if (watcher.next > current) return false;
+  bool is_owed = watcher.next < store.compact_revision();
+  const auto search = [&](mvcc::Record record, const mvcc::KeyIndex::Position&) {
+    for (; !is_owed && record && record.mod_revision() >= watcher.next; record = record.previous()) {
+      const Revision revision = record.mod_revision();
+      is_owed = looks-- == 0 || (revision <= current && watcher.wants(record, revision));
+    }
+    return !is_owed;
+  };
+  store.index().visit_changed(watcher.range(), watcher.next.previous(), search);
+  return is_owed;
+}
+
 }  // namespace
 
 Hub::Hub(const Limits& limits, ProgressOptions progress, std::uint64_t seed, mvcc::Holds& holds, const Memory& memory,
@@ -146,7 +163,10 @@ void Hub::create(Stream& stream, const CreateRequest& request, const mvcc::Store
   watcher->next = request.start_revision == 0 ? current.next() : Revision(request.start_revision);
 
   Watcher& placed = watchers_.add(stream, std::move(watcher));
-  send(stream, header, current, {.watch_id = placed.id, .created = true}, {}, out);
+  // Revision 1 has no event, and a header without a revision would mean "from now on".
+  const bool is_owed = stream.takes_bundles && is_owed_events(placed, store, limits_.watch_catch_up_records);
+  const Revision covered = is_owed ? std::max(placed.next.previous(), Revision(1)) : current;
+  send(stream, header, covered, {.watch_id = placed.id, .created = true}, {}, out);
   if (placed.next <= current) watchers_.become_lagging(placed);
   watchers_.cancel_if_compacted(placed);
   if (placed.progress_notify && stream.progress_at == Instant::never()) {

@@ -3,8 +3,9 @@
 // does not read costs only its position in the history.
 //
 // Many clients resume after the revision in a header. So a response with events has the last revision that it covers,
-// which may be far below the store's. Other clients read only the first event of a response. So on a stream that takes
-// bundles, a live watcher gets a response for each revision. All other watchers get a turn's events in one response.
+// which may be far below the store's. On a gRPC stream, so has the response that creates a watcher with past events.
+// Other clients read only the first event of a response. So on a stream that takes bundles, a live watcher gets a
+// response for each revision. All other watchers get a turn's events in one response.
 //
 // Lagging watchers share three passes over the history, because a pass for each would take quadratic time. One begins
 // at the oldest watcher, and collects the others on its way. One begins at the newest, so that a short lag does not

@@ -29,6 +29,33 @@ TEST_CASE("a watch from now on gets new events once, in order") {
   CHECK(driver.flush().empty());
 }
 
+TEST_CASE("the header of created stays below the past events of a gRPC watcher, and is current if it has none") {
+  Driver driver({.watch_catch_up_records = 4});
+  for (const char* letters : {"a", "b", "A", "c", "c", "c", "c", "c"}) driver.change(letters);
+  const auto header_for = [&](const CreateRequest& request, bool is_grpc = true) {
+    driver.hub.open(stream, 0, is_grpc);
+    driver.watch(request);
+    const std::int64_t revision = driver.flush().front().header().revision();
+    driver.hub.close(stream);
+    return revision;
+  };
+  CHECK(header_for({.key = "a", .start_revision = 1}) == 1);
+  CHECK(header_for({.key = "a", .start_revision = 4}) == 3);
+  CHECK(header_for({.key = "a", .start_revision = 4}, false) == 9);
+  CHECK(header_for({.key = "a", .start_revision = 5}) == 9);
+  CHECK(header_for({.key = "a", .range_end = "c", .start_revision = 5}) == 9);
+  CHECK(header_for({.key = "a", .range_end = "d", .start_revision = 9}) == 8);
+  CHECK(header_for({.key = "a", .start_revision = 3, .no_delete = true}) == 9);
+  CHECK(header_for({.key = "a", .start_revision = 2, .no_delete = true}) == 1);
+  // The search is bounded.
+  CHECK(header_for({.key = "c", .start_revision = 6, .no_put = true}) == 9);
+  CHECK(header_for({.key = "c", .start_revision = 5, .no_put = true}) == 4);
+  driver.compact(7);
+  // A client that misses the cancellation must be canceled again.
+  CHECK(header_for({.key = "b", .start_revision = 6}) == 5);
+  CHECK(header_for({.key = "b", .start_revision = 7}) == 9);
+}
+
 TEST_CASE("the memory of all watchers is limited, and a removed watcher frees its share") {
   Limits limits;
   limits.watchers_bytes_max = 2'000;

@@ -339,7 +339,12 @@ void Watcher::on_message(WatchMessage message) {
   // A request for progress gets no response if it finds the stream without a watch.
   if (message.watch_id == every_watch || message.is_canceled) progress_asked_at_.reset();
   // Only the response that ends a watch for a compaction has no revision. Events have the last one that they cover.
-  if (message.events.empty() && message.revision != 0 && message.revision < revision_) {
+  // So has the response that creates a watch with past events.
+  const auto next = std::ranges::find_if(watches_, [](const Watch& watch) { return !watch.id; });
+  const bool precedes_start = message.is_created && !message.is_canceled && next != watches_.end() &&
+                              next->session->asked_start > 0 &&
+                              message.revision == std::max<std::int64_t>(next->session->asked_start - 1, 1);
+  if (message.events.empty() && message.revision != 0 && message.revision < revision_ && !precedes_start) {
     return stage_.oracles.fail(
         {Oracle::no_missed_event, stage_.world.now(), name_ + ": the revision in the headers of a stream falls"});
   }
@@ -352,7 +357,6 @@ void Watcher::on_message(WatchMessage message) {
     return wrong("another response between two fragments");
   }
   if (message.is_created) {
-    const auto next = std::find_if(watches_.begin(), watches_.end(), [](const Watch& watch) { return !watch.id; });
     if (next == watches_.end()) return wrong("a watch was created without a request");
     WatchSession& session = *next->session;
     session.is_id_taken = session.asked_id != 0 && find(session.asked_id) != nullptr;

@@ -180,6 +180,11 @@ std::optional<Finding> RecordedWatchOracle::on_response(const Replica& replica, 
     stream.creates_asked.pop_front();
     const bool is_denied = told->cancel_reason.ends_with(text(ErrorCode::permission_denied));
     if (!told->is_canceled) add(stream, watch);
+    if (const auto added = stream.watchers.find(watch.id);
+        call.is_grpc && !told->is_canceled && added != stream.watchers.end()) {
+      if (auto wrong = about_watcher(call, watch, check_created(added->second, told->revision, line.at.now)))
+        return wrong;
+    }
     // A response that had to wait says nothing about today's tokens.
     if ((told->is_canceled && !is_denied) || watch.asked.now != line.at.now) return std::nullopt;
     return about_watcher(call, watch,
@@ -301,6 +306,12 @@ Breach RecordedWatchOracle::check_progress(const Watcher& watcher, std::int64_t 
   return revision + 1 < watcher.watch.first_revision
              ? Breach{"progress-before-start", told + ", which lies before its start"}
              : Breach();
+}
+
+Breach RecordedWatchOracle::check_created(const Watcher& watcher, std::int64_t revision, Instant now) const {
+  if (watcher.is_overtaken || watcher.owed == no_change || expected_state_.change(watcher.owed).revision > revision)
+    return {};
+  return loss(watcher, now, "a client would resume after " + std::to_string(revision) + ", the header of its creation");
 }
 
 Breach RecordedWatchOracle::check_cancel(Stream& stream, const Watcher& watcher, const WatchMessage& told) const {

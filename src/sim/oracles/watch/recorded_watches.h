@@ -78,6 +78,7 @@ class RecordedWatchOracle {
   std::optional<Finding> check_shapes(const Limits& limits);
   Breach check_previous(const Watcher& watcher, const WatchEvent& event) const;
   Breach check_progress(const Watcher& watcher, std::int64_t revision, Instant now) const;
+  Breach check_created(const Watcher& watcher, std::int64_t revision, Instant now) const;
   Breach check_cancel(Stream& stream, const Watcher& watcher, const WatchMessage& told) const;
   /// "misses the put of key a at revision 5".
   Breach loss(const Watcher& watcher, Instant now, const std::string& evidence) const;
