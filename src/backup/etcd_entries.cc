@@ -224,6 +224,7 @@ port::StorageResult<std::optional<std::string>> apply_undisputed(OfflineState& s
   const port::StorageResult<kv::Applied> result = state.apply(data);
   if (!result) return result.error();
   const kv::Applied& applied = result.value();
+  if (applied.is_raise) return Dispute("it raises the revision");
   if (is_disputed) return Dispute("releases of etcd disagree about whether its caller has the permission");
   return applied.reply ? std::nullopt : dispute_of_failure(*command, applied.reply.error());
 }

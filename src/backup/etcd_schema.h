@@ -40,12 +40,10 @@ inline constexpr const char* auth_enabled = "authEnabled";
 inline constexpr const char* auth_revision = "authRevision";
 }  // namespace etcd_keys
 
-/// The key index has no room for larger revisions.
-inline constexpr std::int64_t revision_max = (std::int64_t{1} << 62) - 1;
-/// The largest bump of a restore. It leaves room for 35 years at a million revisions a second.
+using mvcc::revision_max;
+/// The largest bump of a restore.
 constexpr std::uint64_t bump_max(Revision revision) {
-  return static_cast<std::uint64_t>(
-      std::max<std::int64_t>(revision_max - (std::int64_t{1} << 50) - revision.value(), 0));
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(mvcc::raised_revision_max - revision.value(), 0));
 }
 
 /// etcd writes the id of a member in hexadecimal.

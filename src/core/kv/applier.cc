@@ -1,5 +1,6 @@
 #include "core/kv/applier.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -122,13 +123,10 @@ std::optional<ErrorCode> Applier::refusal_of(const Command& command, std::uint64
   // A corrupt cluster refuses every change of keys or leases. A full one refuses only additions.
   if (alarms_.is_raised(AlarmType::corrupt)) {
     const Overloaded is_forbidden{
-        [](const AlarmRequest&) { return false; },
-        [](const ClusterVersion&) { return false; },
-        [](const MemberAttributes&) { return false; },
-        [](const StateHashPoint&) { return false; },
-        [](const LeaseCheckpoint&) { return false; },
-        [](const AuthRequest&) { return false; },
-        [](const auto&) { return true; },
+        [](const AlarmRequest&) { return false; },     [](const ClusterVersion&) { return false; },
+        [](const MemberAttributes&) { return false; }, [](const StateHashPoint&) { return false; },
+        [](const LeaseCheckpoint&) { return false; },  [](const AuthRequest&) { return false; },
+        [](const RevisionRaise&) { return false; },    [](const auto&) { return true; },
     };
     if (visit(is_forbidden, command.body)) return ErrorCode::corrupt;
   }
@@ -238,6 +236,13 @@ Applied Applier::begin(BytesView data, const Header& header, Instant now) {
       [&](MemberAttributes& attributes) { applied.member_attributes = std::move(attributes); },
       [&](ClusterVersion& cluster) { applied.cluster_version = std::move(cluster); },
       [&](const StateHashPoint&) { applied.is_state_hash_point = true; },
+      [&](const RevisionRaise& raise) {
+        const Revision current = store_.current_revision();
+        const Revision raised = std::min(std::max(Revision(current.value() + raise.by), raise.at_least),
+                                         Revision(mvcc::raised_revision_max));
+        applied.is_raise = raised > current;
+        if (applied.is_raise) store_.raise(raised);
+      },
       [&](const LeaseCheckpoint& checkpoint) {
         for (const lease::Remaining& remaining : checkpoint.leases) lessor_.note(remaining, now);
       },

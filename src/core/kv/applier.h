@@ -41,6 +41,7 @@ struct Applied {
   std::optional<MemberAttributes> member_attributes;
   std::optional<ClusterVersion> cluster_version;
   bool is_state_hash_point = false;
+  bool is_raise = false;              ///< The revision has risen without a change.
   bool waits_for_compaction = false;  ///< The reply must wait until the store is also compacted physically.
   std::uint64_t cost = 0;             ///< The request's cost against the quota.
   std::optional<Alarm> raised;        ///< The alarm that this entry raised, if it was not raised before.

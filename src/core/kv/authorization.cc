@@ -85,6 +85,7 @@ struct Demand {
   void operator()(const MemberAttributes&) {}
   void operator()(const StateHashPoint&) {}
   void operator()(const LeaseCheckpoint&) {}
+  void operator()(const RevisionRaise&) {}
 
   void operator()(const auto&) { raise(Rank::root); }
 };

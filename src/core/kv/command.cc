@@ -25,13 +25,17 @@ enum Field : std::uint32_t {
   cluster_version_set = proto::InternalRaftRequest::cluster_version_set,
   cluster_member_attr_set = proto::InternalRaftRequest::cluster_member_attr_set,
   downgrade_info_set = proto::InternalRaftRequest::downgrade_info_set,
-  state_hash_point = 2000,  ///< Only ours.
+  // Only ours:
+  state_hash_point = 2000,
+  revision_raise = 2001,
 };
 
 /// A stored command of our own may begin with this byte. It is only read, because etcd's tools fail on it.
 constexpr char own_mark = '\0';
 
 constexpr std::uint32_t baseline_field = 101;
+constexpr std::uint32_t raise_by_field = 1;
+constexpr std::uint32_t raise_at_least_field = 2;
 constexpr std::size_t header_bytes = 1 + 10;
 constexpr std::uint64_t id_mark = std::uint64_t{1} << 63;
 
@@ -96,6 +100,10 @@ Bytes encode_own(std::uint64_t id, Field field, const WriteBody& write_body) {
 }
 
 bool read(BytesView, StateHashPoint&) { return true; }
+
+bool read(BytesView message, RevisionRaise& out) {
+  return read_fields(message, field(raise_by_field, out.by), field(raise_at_least_field, out.at_least));
+}
 
 bool read(BytesView message, lease::Remaining& out) {
   return read_fields(message, field(proto::LeaseCheckpoint::ID, out.id),
@@ -220,6 +228,13 @@ Bytes encode_lease_checkpoint(std::uint64_t id, const std::vector<lease::Remaini
   });
 }
 
+Bytes encode_revision_raise(std::uint64_t id, const RevisionRaise& raise) {
+  return encode_own(id, Field::revision_raise, [&](auto& out) {
+    out.varint(raise_by_field, raise.by);
+    out.varint(raise_at_least_field, raise.at_least);
+  });
+}
+
 Bytes with_caller(BytesView message, const auth::Caller& caller) {
   return build_message([&](auto& out) {
     out.raw(message);
@@ -296,6 +311,9 @@ std::optional<Command> decode_command(BytesView data) {
         break;
       case bytes_tag(Field::lease_checkpoint):
         ok = read_body(LeaseCheckpoint{});
+        break;
+      case bytes_tag(Field::revision_raise):
+        ok = read_body(RevisionRaise{});
         break;
       default:
         if (const auto method = auth_method_of(reader.tag())) ok = read_body(AuthRequest{*method});

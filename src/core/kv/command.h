@@ -48,6 +48,13 @@ struct LeaseCheckpoint {
   bool operator==(const LeaseCheckpoint&) const = default;
 };
 
+/// Skips the revisions that clients may have seen in a lost history, and compacts there (replica/stored/raise.h).
+struct RevisionRaise {
+  std::int64_t by = 0;  ///< At most mvcc::raised_revision_max.
+  Revision at_least;
+  bool operator==(const RevisionRaise&) const = default;
+};
+
 /// How a txn is judged when it is applied. Its entry says so, and keeps its verdict in every version.
 enum class TxnRule : std::uint8_t {
   bounded,  ///< By txn_bounds.h.
@@ -58,7 +65,7 @@ enum class TxnRule : std::uint8_t {
 struct Command {
   std::uint64_t id = 0;
   Variant<PutRequest, DeleteRangeRequest, TxnRequest, CompactionRequest, LeaseGrantRequest, LeaseRevokeRequest,
-          AlarmRequest, ClusterVersion, MemberAttributes, StateHashPoint, LeaseCheckpoint, AuthRequest>
+          AlarmRequest, ClusterVersion, MemberAttributes, StateHashPoint, LeaseCheckpoint, AuthRequest, RevisionRaise>
       body;
   auth::Caller caller = {};
   TxnRule rule = TxnRule::bounded;
@@ -86,6 +93,8 @@ Bytes encode_cluster_version(std::uint64_t id, std::string_view version, BytesVi
 /// etcd takes these two for commands without an effect.
 Bytes encode_state_hash_point(std::uint64_t id);
 Bytes encode_lease_checkpoint(std::uint64_t id, const std::vector<lease::Remaining>& leases);
+/// Of command level 8. etcd must never get it.
+Bytes encode_revision_raise(std::uint64_t id, const RevisionRaise& raise);
 
 /// Adds the caller to a message that the leader judges, in a field that other readers skip.
 Bytes with_caller(BytesView message, const auth::Caller& caller);

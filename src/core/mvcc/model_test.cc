@@ -133,7 +133,7 @@ class RandomRun {
   void step() {
     switch (prng_.below(20)) {
       case 0:
-        compact();
+        prng_.chance(1, 4) ? raise() : compact();
         break;
       case 1:
         store_.compact_some(prng_.below(20));
@@ -274,6 +274,16 @@ class RandomRun {
       CHECK(store_.hash() == former_hash);
       CHECK(store_.encoded_bytes() == former_bytes);
     }
+  }
+
+  void raise() {
+    do {
+      model_.compacted = model_.current += prng_.chance(1, 2) ? 1 : 1'000'000'000;
+      store_.raise(Revision(model_.current));
+      other_.raise(Revision(model_.current));
+      store_.compact_some(prng_.below(10));
+      CHECK(store_.oldest_within(0) <= store_.compact_revision());
+    } while (prng_.chance(1, 3));
   }
 
   void compact() {

@@ -38,6 +38,11 @@ class Moment {
 /// What a reader pins if it reads nothing. It is above every revision.
 inline constexpr Revision unpinned{INT64_MAX};
 
+/// The key index has no room for larger revisions.
+inline constexpr std::int64_t revision_max = (std::int64_t{1} << 62) - 1;
+/// No raise goes further. That leaves room for 35 years at a million revisions a second.
+inline constexpr std::int64_t raised_revision_max = revision_max - (std::int64_t{1} << 50);
+
 /// The compact revision of a store that was never compacted. It is below every revision that a client can name.
 inline constexpr Revision never_compacted{-1};
 

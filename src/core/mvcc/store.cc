@@ -81,15 +81,34 @@ Status<> Store::compact(Revision revision) {
   return Done{};
 }
 
+void Store::raise(Revision revision) {
+  ASSERT(revision > current_);
+  current_ = revision;
+  ASSERT(compact(revision).ok());
+}
+
 void Store::count_released() {
   const std::size_t behind = first_event({compacted_.next()});
-  if (behind > 0) released_bytes_ = history_[behind - 1].released_bytes;
+  if (behind == 0) return;
+  const Revision last = history_[behind - 1].record.mod_revision();
+  // An earlier compaction has passed it, and has counted all of it.
+  if (last < freeing_) return;
+  released_bytes_ = history_[behind - 1].released_bytes;
+  // A raise also releases what a compaction at the last revision before it would retain.
+  for (std::size_t i = last < compacted_ ? first_event({last}) : behind; i < behind; ++i) {
+    const Record record = history_[i].record;
+    const Record previous = record.previous();
+    if (record.tombstone()) released_bytes_ += record.counted_bytes();
+    if (previous && !previous.tombstone() && previous.mod_revision() == last)
+      released_bytes_ += previous.counted_bytes();
+  }
 }
 
 Revision Store::oldest_within(std::uint64_t bytes) const {
   if (unfreed_bytes() <= bytes) return never_compacted;
   const auto keeps_more = [&](const Event& event) { return event.released_bytes < released_bytes_ - bytes; };
-  return std::partition_point(history_.begin(), history_.end(), keeps_more)->record.mod_revision();
+  const auto oldest = std::partition_point(history_.begin(), history_.end(), keeps_more);
+  return oldest == history_.end() ? compacted_ : std::min(compacted_, oldest->record.mod_revision());
 }
 
 bool Store::compact_some(std::size_t budget, Revision pinned) {

@@ -53,7 +53,8 @@ std::uint64_t deletion_bytes(std::uint64_t keys, std::uint64_t key_bytes);
 
 class Transaction;
 
-/// 1. current_revision() is 1 in an empty store. Each transaction that changes something increases it by one.
+/// 1. current_revision() is 1 in an empty store. Each transaction that changes something increases it by one, and
+///    raise() by more.
 /// 2. Records and history are in revision order, without gaps above compact_revision().
 /// 3. A record is retained iff its revision is >= compact_revision(), or it is not a tombstone and is the newest record
 ///    of its key up to compact_revision(). Deviates: if one revision changed a key several times, etcd keeps only the
@@ -172,6 +173,8 @@ class Store {
 
   /// Makes `revision` the oldest readable revision at once. Returns compacted, future_revision or success.
   Status<> compact(Revision revision);
+  /// Skips to a revision without changes, and compacts there.   Requires: revision > current_revision().
+  void raise(Revision revision);
   /// Frees what compact() released and no read from `pinned` on needs. It looks at no more than `budget` records.
   /// Returns true once nothing of that is left.   Requires: pinned >= freed_revision().
   bool compact_some(std::size_t budget, Revision pinned = unpinned);
@@ -179,7 +182,8 @@ class Store {
   Revision freed_revision() const { return freeing_; }
   /// Whether all is freed that a compaction at `revision` releases.   Requires: revision >= freed_revision().
   bool is_freed_to(Revision revision) const {
-    return swept_ == history_.size() || history_[swept_].record.mod_revision() > revision;
+    const std::size_t next = revision == freeing_ ? swept_ : 0;
+    return next == history_.size() || history_[next].record.mod_revision() > revision;
   }
   /// Whether nothing is left to free.
   bool is_compacted() const { return is_freed_to(compacted_); }

@@ -348,7 +348,15 @@ bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effe
   if (key.has_value()) calls_.report_work(*key, entry_work_bytes_);
   entry_work_bytes_ = 0;
   if (trail_) trail_->on_applied(entry, key, applied, state_.store(), revision);
-  if (parts_.quotas.is_on() && state_.store().current_revision() != revision) parts_.quotas.on_revision();
+  if (applied.is_raise) {
+    // A watcher may have resumed at a revision of the lost history. When it resumes again, it is canceled.
+    router_.end_endless_streams(effects);
+    effects.log_lines.push_back({LogLevel::info,
+                                 "raised the revision and compacted there, so that watchers list again",
+                                 {{"from", revision.value()}, {"to", state_.store().current_revision().value()}}});
+  } else if (parts_.quotas.is_on() && state_.store().current_revision() != revision) {
+    parts_.quotas.on_revision();
+  }
   if (parts_.quotas.is_on() && key.has_value()) parts_.quotas.release(*key);
   parts_.space.on_size();
   calls_.watches.on_applied(state_.store());

@@ -179,7 +179,7 @@ void Hub::on_applied(const mvcc::Store& store) {
   ASSERT(!is_behind());
   const Revision current = store.current_revision();
   if (current > live_revision_ && !watchers_.index().empty()) {
-    ASSERT(current == live_revision_.next());
+    ASSERT((current == live_revision_.next() || current == store.compact_revision()));
     if (cut_slice(store, current) < current) surveys_.begin_live(store);
     awaits_values_ = hold_if_missing(store);
     for (const mvcc::Record record : slice_) offer(store, record);

@@ -181,6 +181,7 @@ void ExpectedState::forget_tokens(const Replica& replica, std::uint64_t event) {
 
 bool ExpectedState::can_follow(const Trail::Command& command) {
   const kv::Command decoded = *kv::decode_command(command.entry.data.view());
+  if (holds_alternative<kv::RevisionRaise>(decoded.body)) return false;
   if (logged_request(command.entry.data.view())) return true;
   // In a converted log, etcd's grants and changes of users count as the member's own.
   if (holds_alternative<kv::AuthRequest>(decoded.body) || holds_alternative<kv::LeaseGrantRequest>(decoded.body))
