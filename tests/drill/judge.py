@@ -50,8 +50,8 @@ def misstated_keys(restored: Stored, revision: int, stored: Stored) -> list[str]
 def missed_events(reports: list[Report], history: History) -> tuple[list[int], list[int]]:
     """Returns the lost revisions, and those that the library has skipped.
 
-    jetcd and npm's etcd3 resume from the header of `created`, which has the current revision. So they skip their
-    backlog if the stream breaks between that response and the first event. Only this excuses a gap."""
+    jetcd and npm's etcd3 resume from the header of `created`, which has the current revision on etcd and on 0.10.
+    So they skip their backlog there if the stream breaks between that response and the first event."""
     lost, skipped, position = [], [], 0
     headers: list[int] = []
     for _, kind, words in reports:

@@ -92,7 +92,7 @@ class Run:
                 self.is_aborted.set()
         self.site.await_ready(*self.site.members)
 
-    def failures(self, figures: Figures, judges_time: bool) -> list[str]:
+    def failures(self, figures: Figures, judges_time: bool, may_skip: bool) -> list[str]:
         idle = self.await_work(RECOVERY_SECONDS if judges_time else 15)
         late = [f"{library}: its {activity} does not work again" for library, activity in idle]
         reports = {one.library: list(one.reports) for one in self.applications}
@@ -104,6 +104,8 @@ class Run:
             history = judge.History(stored, revisions, self.outages[library])
             counts, found = judge.judge(reports[library], history)
             figures[library] += counts
+            if counts["skipped events"] and not may_skip:
+                found.append(f"skipped {counts['skipped events']} events after the header of created")
             failures += [f"{library}: {one}" for one in found]
             failures += [f"{library}: was logged out at {one.at:.0f} s, before any restart"
                          for one in judge.of_kind(reports[library], "logged_out")[:1] if one.at < self.restarted_at]
@@ -165,7 +167,7 @@ def run_schedule(settings: argparse.Namespace, schedule: Schedule, server: str, 
                 # The faults of that library's links also hit the tools.
                 site.tools = Tools(site, settings.metastore, site.open_links(LIBRARIES[0], 0))
                 run.play()
-                return run.failures(figures, judges_time=not settings.sample)
+                return run.failures(figures, judges_time=not settings.sample, may_skip=is_etcd or release is not None)
         except (Stuck, AssertionError, subprocess.TimeoutExpired) as error:
             return [str(error)]
 
