@@ -292,6 +292,7 @@ stage_upgrade() {
   check 'a rolling upgrade' tests/run.py tests/integration/leader_kills_test.py "${older[@]}"
   check 'the archive in an upgrade' tests/run.py tests/integration/recovery/mixed_archive_test.py "${older[@]}"
   check 'replacements in an upgrade' tests/run.py tests/integration/recovery/mixed_rejoin_test.py "${older[@]}"
+  check 'a restore in an upgrade' tests/run.py tests/integration/recovery/raise_test.py "${older[@]}" -k BesideARelease
 }
 
 # They wait for timeouts and elections most of the time.

@@ -8,6 +8,7 @@
 #include "core/replica/stored/image_reader.h"
 #include "core/replica/stored/state_rows.h"
 #include "storage/identity.h"
+#include "storage/marks.h"
 #include "storage/progress_meter.h"
 #include "storage/recovery.h"
 #include "storage/wal.h"
@@ -84,6 +85,8 @@ StorageStatus restore(const OfflineState& state, const RestoredMember& member, p
   if (const StorageStatus status = storage::write_identity(files, {member.data_id, Incarnation().next()}); !status)
     return status;
   if (const StorageStatus status = write_checkpoint(state, members, "", mark, engines, progress, changes); !status)
+    return status;
+  if (const StorageStatus status = member.asks_for_raise ? storage::mark(files, raise_path) : Done{}; !status)
     return status;
 
   raft::LogWrite first;

@@ -19,10 +19,14 @@
 
 namespace metastore::backup {
 
+/// An empty file. Until the cluster has had its first leader, it asks for a raise of the revision.
+inline constexpr std::string_view raise_path = "member/raise";
+
 struct RestoredMember {
   DataId data_id;  ///< Drawn at random.
   storage::Metadata metadata;
   std::vector<Member> members;  ///< The whole new cluster.
+  bool asks_for_raise = false;
 };
 
 /// Makes `state` the checkpoint at `mark`, with these members and this version in place of its own.

@@ -39,6 +39,8 @@
     "Part of member and cluster ids, so that clusters with equal URLs differ.")                                        \
   X(boolean, force_new_cluster, "force-new-cluster", "", "false",                                                      \
     "Make this member the only one, with its data. Use it only if the others are permanently lost.")                   \
+  X(text, force_new_cluster_bump_amount, "force-new-cluster-bump-amount", "N", "",                                     \
+    "Raise the revision by N at a forced start, and not by the clock. 0 keeps the revision and the history.")          \
   X(boolean, strict_reconfig_check, "strict-reconfig-check", "", "true",                                               \
     "Refuse changes of membership that could cost the cluster its quorum.")                                            \
   X(number, max_learners, "max-learners", "N", "1", "Maximum number of learners in the cluster.")                      \

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "backup/exporter.h"
+#include "backup/restore.h"
 #include "core/base/assert.h"
 #include "core/base/text.h"
 #include "core/base/urls.h"
@@ -12,6 +13,7 @@
 #include "core/host/port/remedy.h"
 #include "core/replica/members/forced_cluster.h"
 #include "core/replica/stored/conf_change.h"
+#include "core/replica/stored/raise.h"
 #include "core/replica/stored/state_rows.h"
 #include "server/metrics/debug_variables.h"
 #include "server/startup/directory.h"
@@ -94,7 +96,20 @@ port::StorageStatus defragment_at_start(port::Engine& engine, std::optional<Imag
   return Done{};
 }
 
-port::StorageStatus force(storage::Recovery& recovery, TokenHash token) {
+std::optional<kv::RevisionRaise> forced_raise(const MemberOptions& options, storage::Recovery& recovery,
+                                              port::Files& files, WallTime now) {
+  if (options.forced_bump) {
+    return *options.forced_bump > 0 ? std::optional(kv::RevisionRaise{*options.forced_bump, {}}) : std::nullopt;
+  }
+  raft::Recovered& log = recovery.recovered.log;
+  if (const auto& image = recovery.recovered.image)
+    log.hard_state.commit = std::max(log.hard_state.commit, image->applied.index);
+  const bool lacks_writes = files.exists(storage::outdated_path) || files.exists(storage::diverged_path);
+  if (!lacks_writes && !may_have_missed_writes(log, recovery.metadata.member_id)) return std::nullopt;
+  return raise_at(now);
+}
+
+port::StorageStatus force(storage::Recovery& recovery, TokenHash token, const std::optional<kv::RevisionRaise>& raise) {
   BootError refusal{
       "--force-new-cluster goes on with what the data directory holds, and this member has no entry of its cluster "
       "yet",
@@ -105,7 +120,7 @@ port::StorageStatus force(storage::Recovery& recovery, TokenHash token) {
   // Term 1 has no leader. So a directory that began empty still is, and would expel the members with data.
   const Term last_term = log.entries.empty() ? log.compacted.term : log.entries.back().term;
   const bool is_still_empty = last_term == Term(1) && recovery.identity.data_id.shows(token);
-  const auto write = force_new_cluster(recovery.recovered, recovery.metadata.member_id);
+  const auto write = force_new_cluster(recovery.recovered, recovery.metadata.member_id, raise);
   if (write && is_still_empty) return refusal;
   return write ? recovery.wal->append({&*write, 1}) : Done{};
 }
@@ -219,7 +234,12 @@ Result<storage::Recovery, BootError> LocalMember::recover_storage(const MemberOp
   const auto defragmented = defragment_at_start(*recovery.engine, recovery.recovered.image,
                                                 options.tuning.defragment_bytes_min, ports_.logger);
   if (!defragmented) return defragmented.error();
-  if (const auto status = options.forces_new_cluster ? force(recovery, options.token) : Done{}; !status)
+  if (options.forces_new_cluster) {
+    const auto raise = forced_raise(options, recovery, ports_.storage->files, ports_.loop.wall_now());
+    if (const auto status = force(recovery, options.token, raise); !status) return status.error();
+  }
+  if (const auto status = recovery.created ? storage::clear_mark(ports_.storage->files, backup::raise_path) : Done{};
+      !status)
     return status.error();
   for (const std::string_view path : storage::mark_paths) {
     if (!options.forces_new_cluster && !recovery.created && path != storage::removed_path) continue;
@@ -272,6 +292,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   const std::array<std::uint64_t, 2> drawn = ports_.loop.entropy();
   config.seed = drawn[0];
   config.run_id = RunId::drawn(drawn[1]);
+  if (ports_.storage && ports_.storage->files.exists(backup::raise_path)) config.raise_clock = ports_.loop.wall_now();
   config.root_password_hash = authenticator_.hash_root_password();
   announce(options, config, recovery);
   port::Engine* const engine = recovery.engine.get();

@@ -220,15 +220,16 @@ class Backups(unittest.TestCase):
             self.assertIn("bumped by 1000000000 and marked compacted", restore(METASTORE, file, member))
         with cluster:
             for member in cluster.members:
-                read = ask(member, "get", "greeting", "--consistency=s")
-                self.assertEqual((read["header"]["revision"], read["kvs"][0]["mod_revision"]), (1_000_000_002, 2))
+                read = ask(member, "get", "greeting")
+                self.assertEqual(read["kvs"][0]["mod_revision"], 2)
+                self.assertGreaterEqual(revision := read["header"]["revision"], 2_000_000_002)
             self.assertIn("compacted", etcdctl(member.endpoint, "watch", "greeting", "--rev=3")[2])
             etcd = self.server(ETCD)
             saved = self.save(member)
             restore(ETCDUTL, saved, etcd)
         status = subprocess.check_output([ETCDUTL, "snapshot", "status", saved, "-wjson"], stderr=subprocess.DEVNULL)
-        self.assertEqual(json.loads(status)["revision"], 1_000_000_002)
-        self.assertEqual(ask(etcd.start(), "put", "k", "v")["header"]["revision"], 1_000_000_003)
+        self.assertEqual(json.loads(status)["revision"], revision)
+        self.assertEqual(ask(etcd.start(), "put", "k", "v")["header"]["revision"], revision + 1)
 
     def test_a_directory_that_etcdutl_has_bumped_is_migrated(self):
         if IS_OLD:

@@ -101,6 +101,7 @@ test('h2spec', python_test, args: files('h2spec_test.py'), kwargs: ecosystem, de
 test('examples', python_test, args: files('examples_test.py'), kwargs: ecosystem, depends: metastore)
 test('gateway clients', python_test, args: files('gateway_clients_test.py'), kwargs: ecosystem, depends: metastore)
 test('recovery', python_test, args: files('recovery/recovery_test.py'), kwargs: quick, depends: metastore)
+test('raise', python_test, args: files('recovery/raise_test.py'), kwargs: quick, depends: [metastore, metastore_sim])
 test('rejoin', python_test, args: files('recovery/rejoin_test.py'), kwargs: slow, priority: 1, depends: metastore)
 test('first start', python_test, args: files('recovery/first_start_test.py'), kwargs: slow, depends: metastore)
 test('startup', python_test, args: files('recovery/startup_test.py'), kwargs: slow, priority: 1, depends: metastore)

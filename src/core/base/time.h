@@ -57,7 +57,7 @@ class Instant {
   std::int64_t nanoseconds_ = 0;
 };
 
-/// Nanoseconds since 1970, from a clock that can be set. For names and logs, never for decisions.
+/// Nanoseconds since 1970, from a clock that can be set. For names, logs and raises of the revision.
 struct WallTime {
   std::int64_t unix_nanoseconds = 0;
   auto operator<=>(const WallTime&) const = default;

@@ -56,7 +56,7 @@ struct Parts {
         compactions(state, calls, snapshots, backups, now),
         defragmentation(state, calls, space, checkpoints),
         transfers(state, calls),
-        publication(state, calls, proposals, leader),
+        publication(state, calls, proposals, leader, now),
         peers(state),
         prefetcher(state, calls.watches),
         values(state, checkpoints),

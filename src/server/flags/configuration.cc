@@ -419,6 +419,12 @@ Verdict read_member_flags(const Flags& flags, std::uint64_t memory_bytes, Config
   member.config.compaction_pause = compaction_pause_of(flags, limits.value());
   member.config.token_ttl = auth.value().token_ttl;
   member.forces_new_cluster = flags.force_new_cluster;
+  if (!flags.force_new_cluster_bump_amount.empty()) {
+    member.forced_bump = to_integer<std::int64_t>(flags.force_new_cluster_bump_amount).value_or(-1);
+    if (*member.forced_bump < 0 || *member.forced_bump > mvcc::raised_revision_max) {
+      return "--force-new-cluster-bump-amount must be a number from 0 to " + std::to_string(mvcc::raised_revision_max);
+    }
+  }
   member.sessions = {.limits = limits.value(),
                      .keepalive_min_time = flags.grpc_keepalive_min_time,
                      .keepalive_interval = flags.grpc_keepalive_interval,

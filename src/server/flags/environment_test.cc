@@ -95,6 +95,7 @@ const std::vector<FlagCase> etcd_flags = {
     {"feature-gates", "InitialCorruptCheck=true", served},
     {"force", "true", warned},
     {"force-new-cluster", "true", served},
+    {"force-new-cluster-bump-amount", "1", served},
     {"grpc-keepalive-interval", "1h", served},
     {"grpc-keepalive-min-time", "1s", served},
     {"grpc-keepalive-timeout", "1s", served},

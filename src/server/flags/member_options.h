@@ -41,7 +41,8 @@ struct MemberOptions {
   std::optional<NewCluster> new_cluster;
   /// The cluster of `config.initial_peers`; 0: this member's. Peers of another cluster are ignored.
   ClusterId initial_peers_cluster;
-  bool forces_new_cluster = false;  ///< With existing data: the member becomes the only one of its cluster.
+  bool forces_new_cluster = false;          ///< With existing data: the member becomes the only one of its cluster.
+  std::optional<std::int64_t> forced_bump;  ///< Replaces the usual raise of the revision then. 0: no raise.
   TokenHash token;
   bool can_rejoin = true;        ///< The flags would do for a first start.
   bool is_contradicted = false;  ///< Refuse to boot a member that has bootstrapped alone and never had a peer.

@@ -25,6 +25,7 @@ server::Configuration Launcher::flags(const MemberSettings& settings) const {
   if (has_plain_flags_ || (number_ == tuning.without_rejoin && disks_.has_run()))
     flags.member.config.replaces_members = false;
   flags.member.forces_new_cluster = disks_.is_forced();
+  flags.member.forced_bump = around_.oracles.forced_bump;
   return flags;
 }
 

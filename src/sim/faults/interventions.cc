@@ -7,6 +7,7 @@
 #include "backup/conversion.h"
 #include "backup/reversion.h"
 #include "core/raft/quorum.h"
+#include "sim/oracles/kv/direct_survey.h"
 
 namespace metastore::sim {
 namespace {
@@ -31,7 +32,7 @@ void Interventions::run() {
   };
   timer_ = world_.after(draw_pause(plan_, prng_), *this);
   if (forced_ < plan_.forced_clusters && prng_.chance(1, 2)) {
-    decide(ForceCluster{1 + prng_.below(machines_.size())});
+    decide(ForceCluster{1 + prng_.below(machines_.size()), prng_.chance(1, 4) ? 0 : prng_.between(1, 20)});
   } else if (converted_ < plan_.conversions) {
     decide(Convert{});
   }
@@ -46,8 +47,15 @@ void Interventions::perform(const ForceCluster& force) {
     machine->drop_late_messages();
     if (machine.get() != &survivor && machine->is_admitted()) machine->give_up();
   }
+  // The raise compacts the history, so no surveyor could read what the rest of a log changes.
+  const Replica& replica = survivor.replica();
+  const bool raises = force.bump > 0 && replica.has_store() && !replica.applier().is_half_applied() &&
+                      replica.progress().applied == replica.raft().last_index() &&
+                      survey_up_to(replica.store().current_revision(), replica.store(), stage_.history, world_.now());
+  raised_ += raises;
   survivor.kill();
   survivor.disks().set_forced(true);
+  stage_.oracles.forced_bump = raises ? force.bump : 0;
   stage_.oracles.on_forced();
   nemesis_at(force.member).on_down();
 }
@@ -96,6 +104,7 @@ void Interventions::perform(const Convert& action) {
 
 void Interventions::count(Counts& counts) const {
   if (plan_.forced_clusters > 0) counts.add("fault: a new cluster is forced", forced_);
+  if (plan_.forced_clusters > 0) counts.add("fault: a forced cluster raises its revision", raised_);
   if (plan_.conversions > 0) counts.add("fault: all members are converted from etcd", converted_);
 }
 

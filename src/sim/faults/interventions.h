@@ -28,6 +28,7 @@ class Interventions final : private FaultContext, private port::Task {
   Prng prng_;
   Timer timer_;
   std::uint64_t forced_ = 0;
+  std::uint64_t raised_ = 0;
   std::uint64_t converted_ = 0;
 };
 

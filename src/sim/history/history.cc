@@ -97,6 +97,14 @@ void History::began_unasked_compaction(std::int64_t revision, Instant now) {
   saw_revision(revision);
 }
 
+void History::skipped_revisions(std::int64_t from, std::int64_t to, Instant now) {
+  // Each member applies the raise, and again after a restart. A fork may have a raise by billions.
+  if (!is_complete_ || is_skipped(to)) return;
+  began_unasked_compaction(to, now);
+  unasked_compactions_.back().is_raise = true;
+  for (std::int64_t revision = from + 1; revision <= to; ++revision) settle(*skipped_.insert(revision).first);
+}
+
 void History::learn_of_lease(std::int64_t id) {
   if (id != 0 && !std::ranges::contains(leases_, id)) leases_.push_back(id);
 }

@@ -70,6 +70,7 @@ struct LockCall {
 struct UnaskedCompaction {
   std::int64_t revision = 0;
   Instant at;  ///< When a leader proposed it.
+  bool is_raise = false;
 };
 
 class History {
@@ -100,6 +101,8 @@ class History {
     return keep_alives_.emplace_back(KeepAlive{.lease = lease, .member = member, .asked = now});
   }
   void began_unasked_compaction(std::int64_t revision, Instant now);
+  /// A member has raised its revision, and has compacted there.
+  void skipped_revisions(std::int64_t from, std::int64_t to, Instant now);
   /// The reference stays valid.
   HolderReport& begin_report(HolderReport report) { return reports_.emplace_back(std::move(report)); }
   /// The reference stays valid.
@@ -141,6 +144,8 @@ class History {
   std::int64_t newest_revision() const { return newest_revision_; }
   /// Every change up to this revision is known, from the writer's reply or from a survey.
   std::int64_t settled_revision() const { return is_complete_ ? settled_revision_ : newest_revision_; }
+  /// Whether a raise has passed or reached this revision, which then has no change.
+  bool is_skipped(std::int64_t revision) const { return skipped_.contains(revision); }
   /// In order of time.
   const std::vector<UnaskedCompaction>& unasked_compactions() const { return unasked_compactions_; }
   /// The largest revision that a client or a leader asked to compact at; 0 if there was no compaction.
@@ -180,6 +185,7 @@ class History {
   std::int64_t newest_revision_ = 1;
   std::int64_t settled_revision_ = 1;
   std::set<std::int64_t> compactions_ = {0};
+  std::set<std::int64_t> skipped_;
   std::uint64_t completed_ = 0;
   std::array<std::uint64_t, Request::size> done_by_kind_ = {};
   std::uint64_t refused_ = 0;

@@ -128,7 +128,10 @@ struct ActionPrinter {
     for (const auto& [from, to] : cut.links) out += " " + std::to_string(from) + ">" + std::to_string(to);
     return out;
   }
-  std::string operator()(const ForceCluster& force) const { return "force_cluster" + named("member", force.member); }
+  std::string operator()(const ForceCluster& force) const {
+    return "force_cluster" + named("member", force.member) +
+           (force.bump > 0 ? " bump=" + std::to_string(force.bump) : "");
+  }
   std::string operator()(const Convert&) const { return "convert"; }
   std::string operator()(const Mend&) const { return "mend"; }
   std::string operator()(const OpenStream& open) const {
@@ -310,7 +313,8 @@ std::optional<ActionKind> parse_with(const std::string& verb, WordReader& words)
     return SaveSnapshot{words.take_count("member", 1), words.take_duration("pause", Duration())};
   if (verb == "admit") return Admit{words.take_count("member", 1)};
   if (verb == "cut") return parse_cut(words);
-  if (verb == "force_cluster") return ForceCluster{words.take_count("member", 1)};
+  if (verb == "force_cluster")
+    return ForceCluster{words.take_count("member", 1), static_cast<std::int64_t>(words.take_count("bump", 0))};
   if (verb == "convert") return Convert{};
   if (verb == "mend") return Mend{};
   if (verb == "open_stream") {

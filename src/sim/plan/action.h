@@ -143,6 +143,7 @@ struct LoseDisk {
 /// All other members are lost for good, and this one starts with --force-new-cluster.
 struct ForceCluster {
   std::uint64_t member = 0;
+  std::int64_t bump = 0;  ///< --force-new-cluster-bump-amount. It is small, because oracles visit each revision.
 };
 
 /// All members are killed. Their directories are reverted to etcd's, and converted again.

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <filesystem>
@@ -22,6 +23,7 @@
 #include "backup/status_text.h"
 #include "core/base/assert.h"
 #include "core/base/text.h"
+#include "core/replica/stored/raise.h"
 #include "server/flags/default_directory_posix.h"
 #include "server/flags/initial_cluster.h"
 #include "server/startup/bootstrap.h"
@@ -105,9 +107,10 @@ Printout summary_of(const backup::Database& database) {
 bool names_directory(const cli::Arguments& flags) { return flags.has("data-dir") && !flags.text("data-dir").empty(); }
 
 Printed write_member(const backup::Database& database, const cli::Arguments& flags,
-                     const server::Configuration& configuration, ProgressLines& progress) {
+                     const server::Configuration& configuration, ProgressLines& progress, bool asks_for_raise = false) {
   const server::MemberOptions::NewCluster cluster = server::new_cluster_of(configuration);
   backup::RestoredMember restored{.metadata = {cluster.self, cluster.cluster}, .members = cluster.members};
+  restored.asks_for_raise = asks_for_raise;
   std::uint64_t random = 0;
   ASSERT(::getentropy(&random, sizeof random) == 0);
   restored.data_id = DataId(random);
@@ -187,7 +190,16 @@ Printed run_restore(const cli::Arguments& flags, const server::Configuration& co
                                      " and marked compacted, so that watchers notice the restore; --bump-revision=0 "
                                      "keeps revision and history.");
   }
-  return write_member(database.value(), flags, configuration, progress);
+  const bool asks_for_raise = bump > 0 && !flags.has("bump-revision");
+  const auto since_1970 = std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch());
+  const kv::RevisionRaise raise = raise_at({since_1970.count()});
+  if (asks_for_raise &&
+      database.value().state.store().current_revision().value() + raise.by >= raise.at_least.value()) {
+    database.value().notes.push_back(
+        "The revision is ahead of the clock. If there was another restore or a forced start after this backup, restart "
+        "the clients that watch.");
+  }
+  return write_member(database.value(), flags, configuration, progress, asks_for_raise);
 }
 
 Printed run_migrate(const cli::Arguments& flags, const server::Configuration& configuration, ProgressLines& progress) {

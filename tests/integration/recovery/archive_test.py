@@ -140,7 +140,7 @@ class Archiving(unittest.TestCase):
             self.assertRegex(refusal, r"earlier point is revision 1 .*\n  gap: .*\n.*later point is revision 6 ")
             self.assertEqual(3, self.keys_at(revisions[2], alone, self.archive))
 
-            three.arguments = [*self.flags, "--force-new-cluster"]
+            three.arguments = [*self.flags, "--force-new-cluster", "--force-new-cluster-bump-amount=0"]
             forced = self.await_base(three.start()).put_all(["new", "newer"])
             self.assertEqual(0, three.terminate())
         self.assertIn("several histories", self.tool("export", self.archive, "--to", forced, "out", status=1))

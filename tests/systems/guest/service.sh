@@ -78,7 +78,7 @@ root_restores() {
   metastore revert --data-dir $data --etcd-version 3.6
   equal '' "$(find $data/ ! -user metastore)"
   mv $data/* "$(mktemp -d)"
-  snapshot=backup.db data_dir=$data bump=1000000000 name=default peer_url=http://localhost:2380 token=restored \
+  snapshot=backup.db data_dir=$data name=default peer_url=http://localhost:2380 token=restored \
     cluster=default=http://localhost:2380 follow operating/backup 'Restore a cluster'
   equal '' "$(find $data/ ! -user metastore)"
   systemctl start metastore

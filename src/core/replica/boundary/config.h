@@ -90,6 +90,8 @@ struct Config {
   std::vector<Peer> initial_peers;
   Limits limits;
   std::vector<mvcc::QuotaRule> prefix_quotas = {};
+  /// The clock at this start, if a restore has asked for a raise of the revision (members/publication.h).
+  std::optional<WallTime> raise_clock = {};
 
   /// Where this run's counters begin. It differs between runs with one incarnation, so an answer to one of them fits no
   /// question of another (law 6).
@@ -116,7 +118,7 @@ struct Config {
                    prefers_revocations, has_fast_keep_alives, checkpoint_interval, watch_progress_interval, token_ttl,
                    quota_bytes, heals_quota, retention, strict_reconfig_check, max_learners, initial_peers, limits,
                    unused_file_bytes, has_eager_progress, replaces_members, prefix_quotas, avoids_sick_members,
-                   root_password_hash);
+                   root_password_hash, raise_clock);
 };
 
 /// The state that storage recovered at boot. A replica needs nothing else to start.

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "core/replica/driver_test.h"
+#include "core/replica/stored/raise.h"
 
 namespace metastore::testing {
 namespace {
@@ -38,6 +39,46 @@ TEST_CASE("one of three members continues alone with its whole log, and the othe
   driver.turn({driver.request(1, kv::Method::put, put("a", "1"))});
   driver.settle();
   CHECK(driver.answer<etcdserverpb::PutResponse>(1).has_value());
+}
+
+TEST_CASE("a raise follows the whole log, and precedes the removals") {
+  for (const auto& [at_least, raised] : {std::pair(0, 12), std::pair(50, 50)}) {
+    Recovered recovered = one_of_three();
+    const auto write = force_new_cluster(recovered, MemberId(7), kv::RevisionRaise{10, Revision(at_least)});
+    REQUIRE(write.has_value());
+    CHECK(write->append.front().type == raft::EntryType::normal);
+    Driver driver(test_config(), std::move(recovered));
+    driver.lead();
+    CHECK(driver.replica.store().current_revision() == Revision(raised));
+    CHECK(driver.replica.store().compact_revision() == Revision(raised));
+    CHECK(driver.replica.store().live_keys() == 1);
+  }
+}
+
+TEST_CASE("a member has missed no write if every quorum has needed it") {
+  using enum MembershipChange::Kind;
+  raft::Recovered log = one_of_three().log;
+  const auto append = [&](MembershipChange::Kind kind, std::uint64_t id) {
+    const MembershipChange change{kind, {.id = MemberId(id), .peer_urls = {"http://p"}}};
+    log.entries.push_back({Term(2), log.entries.back().index.next(), raft::EntryType::conf_change, encode(change, 0)});
+  };
+  CHECK(may_have_missed_writes(log, MemberId(7)));
+  append(remove, 9);
+  CHECK(may_have_missed_writes(log, MemberId(7)));
+  SUBCASE("the removal is committed") { log.hard_state.commit = log.entries.back().index; }
+  SUBCASE("a later change shows that") { append(add_learner, 10); }
+  CHECK_FALSE(may_have_missed_writes(log, MemberId(7)));
+  CHECK(may_have_missed_writes(log, MemberId(10)));
+}
+
+TEST_CASE("the clock's number has at most 14 digits, and an implausible clock gives none") {
+  const auto in_year = [](std::int64_t year) {
+    return raise_at({Duration::seconds((year - 1970) * 31'556'952).nanoseconds()}).at_least.value();
+  };
+  CHECK(in_year(2025) == 0);
+  CHECK(in_year(2028) - in_year(2027) == 31'556'952 * std::int64_t{100'000});
+  CHECK(in_year(2057) / 10'000'000'000'000 == 9);
+  CHECK(in_year(2058) == 0);
 }
 
 TEST_CASE("a learner becomes a voter before the others are removed") {

@@ -6,6 +6,7 @@
 #include "core/base/version.h"
 #include "core/kv/command.h"
 #include "core/replica/stored/cluster_version.h"
+#include "core/replica/stored/raise.h"
 
 namespace metastore {
 
@@ -20,11 +21,13 @@ void Publication::run(Instant now, Effects& effects) {
                                                                  config.data_id, state_.version()}),
         effects);
   }
-  decide_cluster_version(now);
+  decide_cluster_version(now, effects);
 }
 
-void Publication::decide_cluster_version(Instant now) {
+void Publication::decide_cluster_version(Instant now, Effects& effects) {
   if (!state_.raft.accepts_proposals()) return;
+  // The entries of an earlier leader may have the raise already.
+  if (awaits_raise() && !state_.has_applied_current_term()) return;
   const std::pair judged(state_.raft.term(), state_.members.version());
   if (std::exchange(judged_, judged) == judged && !state_.cluster_version.empty()) return;
   std::optional<std::string> version = version_of_all(state_.members, state_.config.member, state_.config.version);
@@ -36,8 +39,22 @@ void Publication::decide_cluster_version(Instant now) {
   if (!version || !is_newer(*version, state_.cluster_version)) return;
   std::pair proposed(state_.raft.term(), *std::move(version));
   if (proposed_version_ == proposed) return;
+  if (awaits_raise() && proposed_version_.first != state_.raft.term()) propose_raise(now, effects);
   proposed_version_ = std::move(proposed);
   state_.propose_as_leader(now, kv::encode_cluster_version(state_.next_proposal_id(), proposed_version_.second));
+}
+
+void Publication::propose_raise(Instant now, Effects& effects) {
+  for (const auto& [id, member] : state_.members.all()) {
+    // A member that has never started is expected to run the program that has restored it.
+    if (id == state_.config.member || member.version.empty() || knows(member, CommandLevel::newest)) continue;
+    return effects.log_lines.push_back({LogLevel::warn,
+                                        "a member runs an older release, so the revision is not raised by the clock. "
+                                        "If this is a second restore, restart the clients that watch",
+                                        {{"member-name", member.name}}});
+  }
+  const WallTime time{state_.config.raise_clock->unix_nanoseconds + (now - started_at_).nanoseconds()};
+  state_.propose_as_leader(now, kv::encode_revision_raise(state_.next_proposal_id(), raise_at(time)));
 }
 
 void Publication::on_attributes(kv::MemberAttributes attributes, Effects& effects) {
@@ -83,7 +100,7 @@ void Publication::advance_round(Instant now) {
 
 void Publication::serve_if_ready(Effects& effects) {
   if (!serves_) {
-    if (!is_caught_up_ || !state_.is_published() || !state_.has_leader()) return;
+    if (!is_caught_up_ || !state_.is_published() || !state_.has_leader() || awaits_raise()) return;
     // As a learner, it would refuse the clients that used its former self.
     if (state_.members.is_successor(state_.config.member)) return;
     serves_ = effects.serve = true;

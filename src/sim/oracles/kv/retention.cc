@@ -19,6 +19,7 @@ std::optional<Violation> check_retention(const History& history, const Retention
   // A fast clock reaches the end of a period sooner.
   const Duration period = terms.period - terms.period * std::int64_t{terms.clock_pace_ppm} / 1'000'000;
   for (const UnaskedCompaction& compaction : history.unasked_compactions()) {
+    if (compaction.is_raise) continue;
     const std::int64_t must_be_there = compaction.revision + static_cast<std::int64_t>(terms.revisions);
     const auto after = asked.upper_bound(must_be_there);
     if (after == asked.begin()) continue;

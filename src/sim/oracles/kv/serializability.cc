@@ -201,7 +201,10 @@ class SerializabilityCheck {
     for (std::int64_t revision = 1; revision <= history_.newest_revision(); ++revision) {
       if (revision > 1) {
         const bool is_known = next < placed_.size() && placed_[next].position == revision * 2;
-        if (is_known) {
+        if (history_.is_skipped(revision)) {
+          if (is_known) return violation(*placed_[next].operation, "a raise has skipped its revision");
+          model_.skip_revision();
+        } else if (is_known) {
           const Operation& write = *placed_[next++].operation;
           if (auto found = check(write, model_.apply(write.request))) return found;
           if (next < placed_.size() && placed_[next].position == revision * 2) {

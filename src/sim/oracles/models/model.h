@@ -31,6 +31,8 @@ class Model {
   /// Takes a change as given. Requires: its key has no later one.
   void restore(const Change& change);
 
+  /// The next revision has no change.
+  void skip_revision() { ++revision_; }
   /// Drops the versions of the key that no read from `revision` on sees.
   void forget(std::string_view key, std::int64_t revision);
   /// How often it has ordered two values by what follows their first bytes. With digests, that is a guess.

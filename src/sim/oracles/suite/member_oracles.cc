@@ -6,6 +6,7 @@
 #include "core/kv/request.h"
 #include "core/mvcc/store.h"
 #include "core/replica/stored/root_set_up.h"
+#include "sim/oracles/kv/direct_survey.h"
 #include "sim/oracles/kv/plain_hash.h"
 #include "sim/transport/wire.h"
 #include "sim/world/engine_sim.h"
@@ -19,20 +20,6 @@ namespace {
 constexpr std::uint64_t turns_between_invariants = 1'024;
 /// Reading the queues to peers walks over all waiting messages, so it happens only every n-th turn.
 constexpr std::uint64_t turns_between_queues = 16;
-
-Survey survey_of(const mvcc::Store& store, Revision revision, Instant now) {
-  Survey survey{.invoked = now, .kvs = {}};
-  store.range(mvcc::KeyRange::all(), revision, [&](mvcc::Record record) {
-    survey.kvs.push_back({.key = std::string(record.key()),
-                          .value = std::string(store.values().recall_value(record)),
-                          .create_revision = record.create_revision().value(),
-                          .mod_revision = record.mod_revision().value(),
-                          .version = record.version(),
-                          .lease = record.lease().value()});
-    return true;
-  });
-  return survey;
-}
 
 /// A Defragment has no timeout. It responds once the engine has erased the freed records, in the worst case all of
 /// them, and has copied the rest. The engine works in slices, and a checkpoint may go before each.
@@ -211,6 +198,7 @@ void MemberOracles::on_turn(const ReplicaStatus& status, const Effects& effects)
   raft_.on_turn_over(status, effects);
   const Instant disturbed_at = std::max(oracles_.service().disturbed_at(), subject_.network->changed_at());
   cost_.on_turn(status, effects, oracles_.promptness().is_calm(now, disturbed_at));
+  announce_raises(effects);
   announce_compactions();
   for (const BackupStep& step : effects.backup_steps) {
     if (step.kind == BackupStep::Kind::drop) {
@@ -422,13 +410,15 @@ void MemberOracles::announce_compactions() {
     const mvcc::Store& store = subject_.replica().store();
     if (Revision(at) <= store.compact_revision()) continue;
     subject_.history.began_unasked_compaction(at, subject_.world.now());
-    // The surveyor would read these revisions too late. So revisions that no reply mentioned are read directly from the
-    // store.
-    while (subject_.history.settled_revision() < at) {
-      const std::int64_t revision = subject_.history.settled_revision() + 1;
-      if (!store.check_readable(Revision(revision)).ok()) return;
-      subject_.history.add_survey(revision, survey_of(store, Revision(revision), subject_.world.now()));
-    }
+    if (!survey_up_to(Revision(at), store, subject_.history, subject_.world.now())) return;
+  }
+}
+
+void MemberOracles::announce_raises(const Effects& effects) {
+  for (const LogLine& line : effects.log_lines) {
+    if (!line.message.starts_with("raised the revision")) continue;
+    const auto number = [&](std::size_t field) { return get_as<std::int64_t>(line.fields[field].value); };
+    subject_.history.skipped_revisions(number(0), number(1), subject_.world.now());
   }
 }
 

@@ -78,6 +78,7 @@ class MemberOracles {
   void check_ends(const Effects& effects);
   /// Reports an automatic compaction to the history before it removes anything.
   void announce_compactions();
+  void announce_raises(const Effects& effects);
 
   const Subject& subject_;
   Oracles& oracles_;

@@ -134,6 +134,7 @@ class Oracles : public Verdict {
   std::map<LogIndex, Fingerprint>& backed_up() { return backed_up_; }
   /// An operator has forced a member while the others were serving. That member tells them that they were removed.
   bool is_forced_by_mistake = false;
+  std::optional<std::int64_t> forced_bump;  ///< The flag of the last forced cluster.
   LeaseLog& lease_log() { return lease_log_; }
   ServiceOracle& service() { return service_; }
   PromptnessOracle& promptness() { return promptness_; }
