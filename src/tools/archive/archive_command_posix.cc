@@ -31,8 +31,6 @@ using port::StorageResult;
 using port::StorageStatus;
 using storage::PosixFiles;
 
-/// A restored cluster begins so far above every revision that a client can have seen.
-constexpr std::int64_t revisions_of_safety = 1'000'000'000;
 /// A running member vouches for a time within a minute, and needs a moment to write that.
 constexpr Duration mark_patience = Duration::seconds(70);
 /// The large values that a state for another command keeps in memory.
@@ -349,22 +347,17 @@ class ArchiveReading {
   }
 
   Printout summary(const archive::Replay& replay) const {
-    Revision highest;
-    for (const History& history : catalog_.histories) {
-      for (const archive::Filed& file : history.files()) highest = std::max(highest, file.head.last.revision);
-    }
     const kv::Applier& state = *replay.state().applier;
-    const std::int64_t bump = highest.value() - replay.stamp().revision.value() + revisions_of_safety;
     JsonText json;
     write_stamp(json.string("file", command_.file), replay.stamp());
     json.number("keys", state.store().live_keys()).number("leases", state.lessor().size());
-    json.number("users", state.accounts().users().size()).number("bump_revision", bump);
+    json.number("users", state.accounts().users().size());
     return {
         "Saved " + stamp_text(replay.stamp()) + ": keys " + std::to_string(state.store().live_keys()) + ", leases " +
             std::to_string(state.lessor().size()) + ", users " + std::to_string(state.accounts().users().size()) +
             ".\nTo restore it, run this for each member, with its --name, --data-dir and the flags of its cluster:\n"
             "  metastore snapshot restore " +
-            shell_word(command_.file) + " --bump-revision " + std::to_string(bump) + " --mark-compacted\n",
+            shell_word(command_.file) + "\n",
         json};
   }
 
