@@ -298,7 +298,7 @@ constexpr CommandRow commands[] = {
      "3 means that an immediate repetition could do harm.",
      "PROGRAM snapshot save backup.db --data-dir default.metastore", {save, json, connection}},
     {server, "snapshot status", "FILE", "", "Check a backup, and show its hash, revision, keys and size.",
-     "In a terminal, and with -w json, it also names the members and says whether authentication is on.",
+     "On standard error, or with -w json, it also names the members and says whether authentication is on.",
      "PROGRAM snapshot status backup.db -w table", {status}},
     {server, "snapshot restore", "FILE", "", "Make a member of a new cluster from a backup.",
      "Run it for each member, with the same file, --initial-cluster and --initial-cluster-token. As with etcdutl, "

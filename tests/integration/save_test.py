@@ -4,7 +4,6 @@ import contextlib
 import fcntl
 import json
 import os
-import pty
 import shutil
 import signal
 import socket
@@ -74,14 +73,10 @@ class Save(unittest.TestCase):
                                  [("m1", [member.peer_url])])
                 (self.folder / "b.db").unlink()
 
-    def test_a_terminal_is_told_the_members_and_that_authentication_is_off(self):
+    def test_the_operator_is_told_the_members_and_that_authentication_is_off(self):
         def shown(*words):
-            reader, terminal = pty.openpty()
-            with open(reader, "rb", 0) as screen, open(terminal, "wb", 0):
-                subprocess.run([METASTORE, "snapshot", *words], cwd=self.folder, stdout=terminal, stderr=terminal,
-                               check=True)
-                os.write(terminal, b"\0")
-                return b"".join(iter(lambda: screen.read(1), b"\0")).decode()
+            return subprocess.run([METASTORE, "snapshot", *words], cwd=self.folder, capture_output=True, text=True,
+                                  check=True).stderr
 
         with Server(METASTORE, ["--bcrypt-cost=4"], name="m\x1b[1") as member:
             self.save(member)

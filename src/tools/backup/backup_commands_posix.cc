@@ -157,9 +157,9 @@ Printed write_member(const backup::Database& database, const cli::Arguments& fla
   return summary;
 }
 
-/// Only a terminal gets the line, because scripts rely on the released output. JSON has the same facts.
+/// The line goes to standard error, because scripts parse the output. JSON has the same facts.
 void tell_operator(const cli::Arguments& flags, const std::string& line) {
-  if (!flags.writes_json() && ::isatty(STDERR_FILENO) == 1) std::fprintf(stderr, "%s\n", line.c_str());
+  if (!flags.writes_json()) std::fprintf(stderr, "%s\n", line.c_str());
 }
 
 StorageResult<std::string> run_status(const cli::Arguments& flags, ProgressLines& progress) {
