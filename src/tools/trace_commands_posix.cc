@@ -35,12 +35,9 @@ class Redactor {
     redaction_.decide();
     if (const auto status = pass(from); !status) return status.error();
     if (files_ == 0) return StorageError{from + " has no usable anchor"};
-    // Scripts may match the sentence for a trace without password hashes.
     const std::size_t hashes = redaction_.password_hashes();
-    const std::string rest =
-        hashes == 0 ? "Keys are not replaced. Neither are names, URLs, permissions and the hashes of passwords.\n"
-                    : "Replaced " + std::to_string(hashes) +
-                          " hashes of passwords.\nKeys are not replaced. Neither are names, URLs and permissions.\n";
+    const std::string rest = "Replaced " + std::to_string(hashes) +
+                             " hashes of passwords.\nKeys are not replaced. Neither are names, URLs and permissions.\n";
     return Printout{"Replaced " + std::to_string(redaction_.values()) +
                         " different values; their lengths and their order stay.\nReplaced the addresses of " +
                         std::to_string(redaction_.hosts()) + " hosts of clients; their ports stay.\n" + rest,

@@ -342,7 +342,7 @@ class OneMember(unittest.TestCase):
             server.terminate()
             server.start()
         saved, redacted = self.save(), self.folder / "redacted"
-        self.assertRegex(run(METASTORE, "trace", "redact", saved, redacted), r"Replaced \d+ hashes of passwords")
+        self.assertRegex(run(METASTORE, "trace", "redact", saved, redacted), r"Replaced [1-9]\d* hashes of passwords")
         for start in b"$2a$04$", base64.b64encode(b"$2a$04"):
             self.assertIn(start, contents(saved))
             self.assertNotIn(start, contents(redacted))
