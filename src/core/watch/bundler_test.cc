@@ -73,8 +73,8 @@ TEST_CASE("no header covers an event that is still to come") {
     for (const char* letters : {"a", "b", "cde", "f"}) driver.change(letters);
     driver.watch({.key = "a", .range_end = "z", .start_revision = 2});
     CHECK(described(driver.flush()) ==
-          "0: created header@5\n0: put a@2 put b@3 header@3\n0: put c@4 put d@4 put e@4 header@4\n"
-          "0: put f@5 header@5\n");
+          std::string(takes_bundles ? "0: created header@1\n" : "0: created header@5\n") +
+              "0: put a@2 put b@3 header@3\n0: put c@4 put d@4 put e@4 header@4\n0: put f@5 header@5\n");
     // The second revision is large, so it is sent after the first.
     for (const char* letters : {"g", "ABC"}) driver.change(letters);
     CHECK(described(driver.flush()) == "0: put g@6 header@6\n0: delete a@7 delete b@7 delete c@7 header@7\n");
