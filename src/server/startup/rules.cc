@@ -160,7 +160,7 @@ Decision bootstrap_alone(const Situation& situation) {
     return refusal(describe_self(flags) +
                        " has no data, and members of an existing cluster have called it, so it would begin a second "
                        "cluster. If its volume is not mounted or --data-dir is wrong, correct that. If its data is "
-                       "lost, " +
+                       "lost, and " +
                        port::replace_member + ". To begin an empty store instead, stop those members" +
                        (flags.keeps_state ? ", and delete the file 'rejoining' in the data directory" : ""),
                    RefusalCause::second_cluster);
