@@ -196,8 +196,8 @@ Printed run_restore(const cli::Arguments& flags, const server::Configuration& co
   if (asks_for_raise &&
       database.value().state.store().current_revision().value() + raise.by >= raise.at_least.value()) {
     database.value().notes.push_back(
-        "The revision is ahead of the clock. If there was another restore or a forced start after this backup, restart "
-        "the clients that watch.");
+        "The revision is ahead of the clock. So it may repeat those of another restore or forced start, since this "
+        "backup or in the next six hours. In that case, restart the clients that watch.");
   }
   return write_member(database.value(), flags, configuration, progress, asks_for_raise);
 }
