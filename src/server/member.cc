@@ -11,6 +11,7 @@
 #include "core/base/urls.h"
 #include "core/base/version.h"
 #include "core/host/port/remedy.h"
+#include "core/raft/quorum.h"
 #include "core/replica/members/forced_cluster.h"
 #include "core/replica/stored/conf_change.h"
 #include "core/replica/stored/raise.h"
@@ -117,6 +118,12 @@ port::StorageStatus force(storage::Recovery& recovery, TokenHash token, const st
       "and --data-dir"};
   const raft::Recovered& log = recovery.recovered.log;
   if (log.entries.empty() && log.compacted.index == LogIndex(0)) return refusal;
+  if (!std::ranges::contains(raft::all_members(last_configuration(log)), recovery.metadata.member_id)) {
+    return BootError{
+        "--force-new-cluster keeps only this member, but by its own log it has been removed, or has not yet joined",
+        "use the flag on another member. To go on with this data, run 'metastore snapshot save FILE --data-dir DIR', "
+        "and restore that file"};
+  }
   // Term 1 has no leader. So a directory that began empty still is, and would expel the members with data.
   const Term last_term = log.entries.empty() ? log.compacted.term : log.entries.back().term;
   const bool is_still_empty = last_term == Term(1) && recovery.identity.data_id.shows(token);

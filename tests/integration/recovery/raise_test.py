@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 from tests.integration.http_client import HttpClient, b64
-from tests.integration.servers import Cluster, Server, etcdctl
+from tests.integration.servers import Cluster, Server, etcdctl, ids
 from tests.leftovers import temporary_directory
 from tests.options import METASTORE, OLDER, SIMULATOR
 from tests.waiting import wait_until
@@ -81,7 +81,8 @@ class Restores(Case):
     def test_a_given_bump_is_the_only_one(self):
         self.save_one_key()
         for bump in 0, 5, BILLION:
-            self.assertEqual(2 + bump, self.revision(self.start(self.restored(self.cluster(1), f"--bump-revision={bump}"))))
+            members = self.restored(self.cluster(1), f"--bump-revision={bump}")
+            self.assertEqual(2 + bump, self.revision(self.start(members)))
 
     def test_a_backup_that_is_ahead_of_the_clock_gets_two_billion_and_a_note(self):
         self.save_one_key()
@@ -142,6 +143,21 @@ class ForcedStarts(Case):
             survivor.arguments += [FORCE, f"--force-new-cluster-bump-amount={amount}"]
             self.assertEqual(2 + amount, self.revision(survivor.start()))
             self.assertEqual(amount == 0, etcdctl(survivor.endpoint, "get", "key", "--rev=1")[0] == 0)
+
+    def test_a_removed_member_is_refused_and_keeps_its_history(self):
+        members = self.cluster(2)
+        removed = self.start(members)
+        last = self.put(removed)
+        # The other voter cannot commit the removal before this one has it.
+        own_id = ids(removed)[removed.name]
+        wait_until(lambda: etcdctl(members[1].endpoint, "member", "remove", own_id)[0] == 0)
+        removed.process.wait(60)
+        members[1].kill()
+        removed.arguments.append(FORCE)
+        self.assertEqual(1, removed.start(wait=False).process.wait(60))
+        self.assertIn("it has been removed", removed.log())
+        saved = output(METASTORE, "snapshot", "save", self.folder / "saved.db", "--data-dir", removed.data_directory)
+        self.assertIn(f"evision {last}", saved)
 
     def test_a_wrong_amount_is_refused(self):
         for amount in "-1", "1e9", 2**62:

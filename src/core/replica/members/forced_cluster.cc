@@ -6,6 +6,14 @@
 
 namespace metastore {
 
+raft::ConfState last_configuration(const raft::Recovered& log) {
+  raft::ConfState conf = log.compacted.conf_state;
+  for (const raft::Entry& entry : log.entries) {
+    if (entry.type != raft::EntryType::normal) conf = raft::changed(conf, entry);
+  }
+  return conf;
+}
+
 bool may_have_missed_writes(const raft::Recovered& log, MemberId self) {
   const auto can_do_without = [self](const raft::ConfState& conf) {
     return conf.voters.size() > 2 || !std::ranges::contains(conf.voters, self);
@@ -24,10 +32,7 @@ bool may_have_missed_writes(const raft::Recovered& log, MemberId self) {
 std::optional<raft::LogWrite> force_new_cluster(Recovered& recovered, MemberId self,
                                                 const std::optional<kv::RevisionRaise>& raise) {
   raft::Recovered& log = recovered.log;
-  raft::ConfState conf = log.compacted.conf_state;
-  for (const raft::Entry& entry : log.entries) {
-    if (entry.type != raft::EntryType::normal) conf = raft::changed(conf, entry);
-  }
+  raft::ConfState conf = last_configuration(log);
   const LogIndex last = log.compacted.index.plus(log.entries.size());
   raft::LogWrite write;
   if (raise) {

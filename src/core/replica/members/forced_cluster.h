@@ -12,11 +12,15 @@
 
 namespace metastore {
 
+/// The configuration once the whole log is committed.
+raft::ConfState last_configuration(const raft::Recovered& log);
+
 /// Whether a quorum without `self` may have committed writes.
 bool may_have_missed_writes(const raft::Recovered& log, MemberId self);
 
 /// Appends entries to the log in `recovered` that leave `self` as the only member, and marks the whole log as
 /// committed. Returns the log write that makes this durable. None if there is nothing to append.
+/// Requires: `self` is in the last configuration.
 std::optional<raft::LogWrite> force_new_cluster(Recovered& recovered, MemberId self,
                                                 const std::optional<kv::RevisionRaise>& raise = {});
 
