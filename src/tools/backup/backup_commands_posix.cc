@@ -183,8 +183,6 @@ Printed run_restore(const cli::Arguments& flags, const server::Configuration& co
   if (!file) return file.error();
   auto database = backup::survey_snapshot(std::move(file).value(), flags.operands[0], check, bump, &progress);
   if (!database) return database.error();
-  if (!database.value().state.applier->accounts().is_enabled())
-    tell_operator(flags, "Authentication is off in this file, so the restored cluster will ask for no login.");
   if (bump > 0) {
     database.value().notes.push_back("The revision was bumped by " + std::to_string(bump) +
                                      " and marked compacted, so that watchers notice the restore; --bump-revision=0 "
@@ -199,7 +197,10 @@ Printed run_restore(const cli::Arguments& flags, const server::Configuration& co
         "The revision is ahead of the clock. So it may repeat those of another restore or forced start, since this "
         "backup or in the next six hours. In that case, restart the clients that watch.");
   }
-  return write_member(database.value(), flags, configuration, progress, asks_for_raise);
+  Printed written = write_member(database.value(), flags, configuration, progress, asks_for_raise);
+  if (written && !database.value().state.applier->accounts().is_enabled())
+    tell_operator(flags, "Authentication is off in this file, so the restored cluster will ask for no login.");
+  return written;
 }
 
 Printed run_migrate(const cli::Arguments& flags, const server::Configuration& configuration, ProgressLines& progress) {
