@@ -212,7 +212,8 @@ class HostilePeers(unittest.TestCase):
 class RealEtcd(unittest.TestCase):
     def test_an_etcd_that_connects_as_a_peer_is_refused_and_logged_once(self):
         with Server(METASTORE) as member:
-            etcd = Server(ETCD, name="etcd", ports=free_ports(2))
+            # With the same token, it would call the member's own id, and the member would exit as a second cluster.
+            etcd = Server(ETCD, ["--initial-cluster-token=other"], name="etcd", ports=free_ports(2))
             self.addCleanup(etcd.__exit__)
             etcd.initial_cluster += f",m1={member.peer_url}"
             etcd.start(wait=False)
