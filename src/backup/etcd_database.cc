@@ -13,6 +13,7 @@
 #include "core/kv/message.h"
 #include "core/proto/field_numbers.h"
 #include "core/replica/stored/conf_change.h"
+#include "core/replica/stored/raise.h"
 #include "storage/each_row.h"
 
 namespace metastore::backup {
@@ -168,8 +169,8 @@ struct BucketLoader {
   bool (Loader::*take)(BytesView key, BytesView value);
 };
 
-StorageResult<Database> read_database(BoltReader reader, std::uint64_t bump, const mvcc::Residence& residence,
-                                      std::unique_ptr<FileValues> values) {
+StorageResult<Database> read_database(BoltReader reader, std::optional<std::uint64_t> bump,
+                                      const mvcc::Residence& residence, std::unique_ptr<FileValues> values) {
   Database database{.state = {{.applier = std::make_unique<kv::Applier>(residence)}}};
   Loader loader(database, reader, values.get());
   const BucketLoader all[] = {
@@ -180,7 +181,7 @@ StorageResult<Database> read_database(BoltReader reader, std::uint64_t bump, con
       {buckets::members, &Loader::take_member}, {buckets::members_removed, &Loader::take_removed},
   };
   for (const BucketLoader& bucket : all) {
-    if (bucket.take == &Loader::take_change) loader.begin_changes(bump > 0);
+    if (bucket.take == &Loader::take_change) loader.begin_changes(bump != 0U);
     std::uint64_t rows = 0;
     storage::EachRow take([&](BytesView key, BytesView value) -> StorageStatus {
       ++rows;
@@ -191,9 +192,10 @@ StorageResult<Database> read_database(BoltReader reader, std::uint64_t bump, con
     if (const StorageStatus status = reader.read(bucket.name, take); !status) return reader.conclude(status).error();
   }
   if (const StorageStatus status = reader.conclude(Done{}); !status) return status.error();
-  if (const std::uint64_t most = bump_max(loader.revision()); bump > most)
+  database.bump = bump.value_or(offline_bump(loader.revision()));
+  if (const std::uint64_t most = bump_max(loader.revision()); database.bump > most)
     return StorageError{"--bump-revision can be at most " + std::to_string(most)};
-  loader.finish(static_cast<std::int64_t>(bump));
+  loader.finish(static_cast<std::int64_t>(database.bump));
   database.state.values = std::move(values);
   return database;
 }
@@ -215,7 +217,7 @@ StorageResult<Database> load_database(BoltReader reader, std::uint64_t bump, con
 }
 
 StorageResult<Database> survey_snapshot(std::unique_ptr<port::File> file, const std::string& name, HashCheck check,
-                                        std::uint64_t bump, port::Logger* progress) {
+                                        std::optional<std::uint64_t> bump, port::Logger* progress) {
   return read_snapshot(std::move(file), name, check, progress,
                        [&](BoltReader reader) { return read_database(std::move(reader), bump, {}, nullptr); });
 }

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct Database {
   std::string storage_version = {};     ///< Empty before etcd 3.6.
   /// If not null, the store has its revisions but no records. Such a database can only be restored.
   std::unique_ptr<FileChanges> changes = {};
+  std::uint64_t bump = 0;  ///< What was added to the file's revision.
 
   std::uint64_t live_keys() const { return changes != nullptr ? changes->live_keys() : state.store().live_keys(); }
 };
@@ -33,9 +35,10 @@ port::StorageResult<Database> load_database(BoltReader reader, std::uint64_t bum
 /// Opens a snapshot and loads it. The database keeps the file, and its large values stay there.
 port::StorageResult<Database> load_snapshot(std::unique_ptr<port::File> file, const std::string& name, HashCheck check,
                                             std::uint64_t bump, port::Logger* progress);
-/// The same for a restore, with the same checks. All changes stay in the file.
+/// The same for a restore, with the same checks. All changes stay in the file. No `bump` means offline_bump().
 port::StorageResult<Database> survey_snapshot(std::unique_ptr<port::File> file, const std::string& name,
-                                              HashCheck check, std::uint64_t bump, port::Logger* progress);
+                                              HashCheck check, std::optional<std::uint64_t> bump,
+                                              port::Logger* progress);
 
 }  // namespace metastore::backup
 

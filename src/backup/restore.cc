@@ -86,7 +86,7 @@ StorageStatus restore(const OfflineState& state, const RestoredMember& member, p
     return status;
   if (const StorageStatus status = write_checkpoint(state, members, "", mark, engines, progress, changes); !status)
     return status;
-  if (const StorageStatus status = member.asks_for_raise ? storage::mark(files, raise_path) : Done{}; !status)
+  if (const StorageStatus status = member.asks_for_raise ? storage::mark(files, storage::raise_path) : Done{}; !status)
     return status;
 
   raft::LogWrite first;

@@ -19,9 +19,6 @@
 
 namespace metastore::backup {
 
-/// An empty file. Until the cluster has had its first leader, it asks for a raise of the revision.
-inline constexpr std::string_view raise_path = "member/raise";
-
 struct RestoredMember {
   DataId data_id;  ///< Drawn at random.
   storage::Metadata metadata;

@@ -71,9 +71,9 @@ constexpr FlagRow save[] = {
 constexpr FlagRow status[] = {skip_hash_check, write_out("simple|json|table|fields", "Output format, as in etcdutl.")};
 constexpr FlagRow restore[] = {
     {text, "initial-cluster", "LIST", "", "Members of the new cluster: name=url,... The default is this member alone."},
-    {number, "bump-revision", "N", "1000000000", 
+    {number, "bump-revision", "N", "",
      "Added to the revision, so that watchers notice the restore. Without this flag, the first leader raises it "
-     "further, by its clock."},
+     "by its clock."},
     {boolean, "mark-compacted", "", "true", "Compact at the new revision. False means --bump-revision=0."},
     {number, "initial-memory-map-size", "N", "", "Has no effect: the map grows by itself."},
     skip_hash_check,

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "backup/exporter.h"
-#include "backup/restore.h"
 #include "core/base/assert.h"
 #include "core/base/text.h"
 #include "core/base/urls.h"
@@ -245,7 +244,7 @@ Result<storage::Recovery, BootError> LocalMember::recover_storage(const MemberOp
     const auto raise = forced_raise(options, recovery, ports_.storage->files, ports_.loop.wall_now());
     if (const auto status = force(recovery, options.token, raise); !status) return status.error();
   }
-  if (const auto status = recovery.created ? storage::clear_mark(ports_.storage->files, backup::raise_path) : Done{};
+  if (const auto status = recovery.created ? storage::clear_mark(ports_.storage->files, storage::raise_path) : Done{};
       !status)
     return status.error();
   for (const std::string_view path : storage::mark_paths) {
@@ -299,7 +298,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   const std::array<std::uint64_t, 2> drawn = ports_.loop.entropy();
   config.seed = drawn[0];
   config.run_id = RunId::drawn(drawn[1]);
-  if (ports_.storage && ports_.storage->files.exists(backup::raise_path)) config.raise_clock = ports_.loop.wall_now();
+  if (ports_.storage && ports_.storage->files.exists(storage::raise_path)) config.raise_clock = ports_.loop.wall_now();
   config.root_password_hash = authenticator_.hash_root_password();
   announce(options, config, recovery);
   port::Engine* const engine = recovery.engine.get();

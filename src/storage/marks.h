@@ -23,6 +23,8 @@ inline constexpr std::string_view outvoted_path = "member/outvoted";
 inline constexpr std::string_view second_cluster_path = "member/second_cluster";
 inline constexpr std::string_view mark_paths[] = {outdated_path, damaged_path,  removed_path,
                                                   diverged_path, outvoted_path, second_cluster_path};
+/// No reason to stop: until the cluster has had its first leader, it asks for a raise of the revision.
+inline constexpr std::string_view raise_path = "member/raise";
 
 /// Both are durable when they return.
 port::StorageStatus mark(port::Files& files, std::string_view path);

@@ -238,7 +238,7 @@ Applied Applier::begin(BytesView data, const Header& header, Instant now) {
       [&](const StateHashPoint&) { applied.is_state_hash_point = true; },
       [&](const RevisionRaise& raise) {
         const Revision current = store_.current_revision();
-        const Revision raised = std::min(std::max(Revision(current.value() + raise.by), raise.at_least),
+        const Revision raised = std::min(raise.to > current ? raise.to : Revision(current.value() + raise.by),
                                          Revision(mvcc::raised_revision_max));
         applied.is_raise = raised > current;
         if (applied.is_raise) store_.raise(raised);

@@ -35,7 +35,7 @@ constexpr char own_mark = '\0';
 
 constexpr std::uint32_t baseline_field = 101;
 constexpr std::uint32_t raise_by_field = 1;
-constexpr std::uint32_t raise_at_least_field = 2;
+constexpr std::uint32_t raise_to_field = 2;
 constexpr std::size_t header_bytes = 1 + 10;
 constexpr std::uint64_t id_mark = std::uint64_t{1} << 63;
 
@@ -102,7 +102,7 @@ Bytes encode_own(std::uint64_t id, Field field, const WriteBody& write_body) {
 bool read(BytesView, StateHashPoint&) { return true; }
 
 bool read(BytesView message, RevisionRaise& out) {
-  return read_fields(message, field(raise_by_field, out.by), field(raise_at_least_field, out.at_least));
+  return read_fields(message, field(raise_by_field, out.by), field(raise_to_field, out.to));
 }
 
 bool read(BytesView message, lease::Remaining& out) {
@@ -231,7 +231,7 @@ Bytes encode_lease_checkpoint(std::uint64_t id, const std::vector<lease::Remaini
 Bytes encode_revision_raise(std::uint64_t id, const RevisionRaise& raise) {
   return encode_own(id, Field::revision_raise, [&](auto& out) {
     out.varint(raise_by_field, raise.by);
-    out.varint(raise_at_least_field, raise.at_least);
+    out.varint(raise_to_field, raise.to);
   });
 }
 

@@ -50,8 +50,8 @@ struct LeaseCheckpoint {
 
 /// Skips the revisions that clients may have seen in a lost history, and compacts there (replica/stored/raise.h).
 struct RevisionRaise {
-  std::int64_t by = 0;  ///< At most mvcc::raised_revision_max.
-  Revision at_least;
+  std::int64_t by = 0;  ///< Counts only if the revision has reached `to`. At most mvcc::raised_revision_max.
+  Revision to;
   bool operator==(const RevisionRaise&) const = default;
 };
 

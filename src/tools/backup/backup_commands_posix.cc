@@ -106,11 +106,12 @@ Printout summary_of(const backup::Database& database) {
 
 bool names_directory(const cli::Arguments& flags) { return flags.has("data-dir") && !flags.text("data-dir").empty(); }
 
-Printed write_member(const backup::Database& database, const cli::Arguments& flags,
-                     const server::Configuration& configuration, ProgressLines& progress, bool asks_for_raise = false) {
+/// `restored` gets its identity and its members here.
+Printed write_member(const backup::Database& database, backup::RestoredMember restored, const cli::Arguments& flags,
+                     const server::Configuration& configuration, ProgressLines& progress) {
   const server::MemberOptions::NewCluster cluster = server::new_cluster_of(configuration);
-  backup::RestoredMember restored{.metadata = {cluster.self, cluster.cluster}, .members = cluster.members};
-  restored.asks_for_raise = asks_for_raise;
+  restored.metadata = {cluster.self, cluster.cluster};
+  restored.members = cluster.members;
   std::uint64_t random = 0;
   ASSERT(::getentropy(&random, sizeof random) == 0);
   restored.data_id = DataId(random);
@@ -178,26 +179,26 @@ StorageResult<std::string> run_status(const cli::Arguments& flags, ProgressLines
 Printed run_restore(const cli::Arguments& flags, const server::Configuration& configuration, ProgressLines& progress) {
   if (const StorageStatus status = check_empty(configuration); !status) return status.error();
   const auto check = flags.is_on("skip-hash-check") ? backup::HashCheck::skipped : backup::HashCheck::required;
-  const std::uint64_t bump = flags.is_on("mark-compacted") ? flags.number("bump-revision") : 0;
+  std::optional<std::uint64_t> bump;
+  if (flags.has("bump-revision")) bump = flags.number("bump-revision");
+  if (!flags.is_on("mark-compacted")) bump = 0;
   auto file = open_source(flags.operands[0]);
   if (!file) return file.error();
   auto database = backup::survey_snapshot(std::move(file).value(), flags.operands[0], check, bump, &progress);
   if (!database) return database.error();
-  if (bump > 0) {
-    database.value().notes.push_back("The revision was bumped by " + std::to_string(bump) +
+  if (database.value().bump > 0) {
+    database.value().notes.push_back("The revision was bumped by " + std::to_string(database.value().bump) +
                                      " and marked compacted, so that watchers notice the restore; --bump-revision=0 "
                                      "keeps revision and history.");
   }
-  const bool asks_for_raise = bump > 0 && !flags.has("bump-revision");
   const auto since_1970 = std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch());
-  const kv::RevisionRaise raise = raise_at({since_1970.count()});
-  if (asks_for_raise &&
-      database.value().state.store().current_revision().value() + raise.by >= raise.at_least.value()) {
+  if (!bump && raise_at({since_1970.count()}).to < database.value().state.store().current_revision()) {
     database.value().notes.push_back(
-        "The revision is ahead of the clock. So it may repeat those of another restore or forced start, since this "
-        "backup or in the next six hours. In that case, restart the clients that watch.");
+        "This machine's clock is wrong, or the file's revision was bumped beyond the clock's number. So another "
+        "restore would repeat this one's revisions. Set the clock before you start the members, or give a "
+        "--bump-revision that leads beyond all revisions that clients have seen.");
   }
-  Printed written = write_member(database.value(), flags, configuration, progress, asks_for_raise);
+  Printed written = write_member(database.value(), {.asks_for_raise = !bump}, flags, configuration, progress);
   if (written && !database.value().state.applier->accounts().is_enabled())
     tell_operator(flags, "Authentication is off in this file, so the restored cluster will ask for no login.");
   return written;
@@ -228,7 +229,7 @@ Printed run_migrate(const cli::Arguments& flags, const server::Configuration& co
                                    std::to_string(end.value().index.value()) +
                                    ". Of several members, take the one with the highest term, then the highest index.");
   Printed printed = flags.is_on("dry-run") ? summary_of(database.value())
-                                           : write_member(database.value(), flags, configuration, progress);
+                                           : write_member(database.value(), {}, flags, configuration, progress);
   if (printed) printed.value().json.number("term", end.value().term.value()).number("index", end.value().index.value());
   return printed;
 }

@@ -14,7 +14,7 @@ constexpr std::size_t sampled_keys_max = 2'000;
 constexpr std::size_t sampled_bytes_max = 16 << 20;
 /// Two clusters that one script has set up can have a few equal keys.
 constexpr std::size_t convincing_keys_min = 100;
-/// A restore or a forced start skips at least a billion revisions, and the source may lie somewhat after its backup.
+/// A restore or a forced start skips more, unless it follows another one closely. Then the source is doubted.
 constexpr std::int64_t bump_revisions_min = 500'000'000;
 
 /// What the keys of the store say of the source. Only keys that were created up to the source's revision count.

@@ -68,7 +68,7 @@ class Restores(Case):
         seen = 2
         for count, running in (1, 1), (3, 2), (3, 3):
             members = self.restored(self.cluster(count))
-            self.assertNotIn("ahead of the clock", self.said)
+            self.assertNotIn("clock is wrong", self.said)
             self.start(members[:running])
             self.assert_compacted(members[0], seen + 1)
             seen = self.put(members[0])
@@ -77,6 +77,34 @@ class Restores(Case):
             members[0].kill()
             self.start([members[0], *members[running:]])
             self.assertEqual([seen] * count, [self.revision(member) for member in members])
+
+    def test_each_restore_of_old_and_raised_backups_passes_the_one_before(self):
+        self.save_one_key()
+        backup, old, raised = (self.folder / name for name in ("backup.db", "old.db", "raised.db"))
+        backup.copy(old)
+        first = self.start(self.restored(self.cluster(1)))
+        self.save(first)
+        backup.copy(raised)
+        seen = self.put(first)
+        for source in raised, raised, old:
+            source.copy(backup)
+            member = self.start(self.restored(self.cluster(1)))
+            self.assertGreater(self.revision(member), seen + 1)
+            self.assert_compacted(member, seen + 1)
+            seen = self.put(member)
+
+    def test_each_forced_start_of_a_restored_cluster_passes_the_one_before(self):
+        self.save_one_key()
+        members = self.restored(self.cluster())
+        seen = self.put(self.start(members))
+        for member in members:
+            member.kill()
+        for member in members:
+            member.arguments.append(FORCE)
+            self.assertGreater(self.revision(member.start()), seen + 1)
+            self.assert_compacted(member, seen + 1)
+            seen = self.put(member)
+            member.kill()
 
     def test_a_given_bump_is_the_only_one(self):
         self.save_one_key()
@@ -88,7 +116,7 @@ class Restores(Case):
         self.save_one_key()
         self.save(self.start(self.restored(self.cluster(1), f"--bump-revision={10**15}")))
         self.assertEqual(2 + 10**15 + 2 * BILLION, self.revision(self.start(self.restored(self.cluster(1)))))
-        self.assertIn("ahead of the clock", self.said)
+        self.assertIn("bumped beyond the clock", self.said)
 
 
 class ForcedStarts(Case):

@@ -42,9 +42,9 @@ TEST_CASE("one of three members continues alone with its whole log, and the othe
 }
 
 TEST_CASE("a raise follows the whole log, and precedes the removals") {
-  for (const auto& [at_least, raised] : {std::pair(0, 12), std::pair(50, 50)}) {
+  for (const auto& [to, raised] : {std::pair(0, 12), std::pair(50, 50)}) {
     Recovered recovered = one_of_three();
-    const auto write = force_new_cluster(recovered, MemberId(7), kv::RevisionRaise{10, Revision(at_least)});
+    const auto write = force_new_cluster(recovered, MemberId(7), kv::RevisionRaise{10, Revision(to)});
     REQUIRE(write.has_value());
     CHECK(write->append.front().type == raft::EntryType::normal);
     Driver driver(test_config(), std::move(recovered));
@@ -73,7 +73,7 @@ TEST_CASE("a member has missed no write if every quorum has needed it") {
 
 TEST_CASE("the clock's number has at most 14 digits, and an implausible clock gives none") {
   const auto in_year = [](std::int64_t year) {
-    return raise_at({Duration::seconds((year - 1970) * 31'556'952).nanoseconds()}).at_least.value();
+    return raise_at({Duration::seconds((year - 1970) * 31'556'952).nanoseconds()}).to.value();
   };
   CHECK(in_year(2025) == 0);
   CHECK(in_year(2028) - in_year(2027) == 31'556'952 * std::int64_t{100'000});

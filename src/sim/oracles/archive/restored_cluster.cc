@@ -15,6 +15,7 @@
 #include "sim/world/files_sim.h"
 #include "sim/world/loop_sim.h"
 #include "sim/world/network_sim.h"
+#include "storage/marks.h"
 #include "storage/recovery.h"
 
 namespace metastore::sim {
@@ -99,7 +100,7 @@ bool is_empty_refused_or_complete(RestoredMachine& machine, const Fingerprint& e
   if (!recovery) return recovery.error() == storage::lost_log_error();
   const std::optional<Image>& image = recovery.value().recovered.image;
   return image.has_value() && Fingerprint(image->applier->store(), image->applier->hash()) == expected &&
-         machine.files.exists(backup::raise_path) == raises;
+         machine.files.exists(storage::raise_path) == raises;
 }
 
 bool serves(const RestoredMachine& machine) { return machine.served.has_value(); }
@@ -116,15 +117,24 @@ std::string await_service(World& world, const std::deque<RestoredMachine>& machi
   return "";
 }
 
-/// `before`: the revision that the member has begun with. The clock shows `days` since the beginning of 2026.
-std::string check_raise(const RestoredMachine& machine, const kv::Applier& saved, Revision before, std::int64_t days) {
+/// 100,000 for each second since the beginning of 2026.
+std::int64_t clock_number(const RestoredMachine& machine) {
+  return (machine.loop->wall_now().unix_nanoseconds - LoopSim::wall_time_at({}).unix_nanoseconds) / 10'000;
+}
+
+/// The member has begun with the revision `before`, when its clock showed the number `booted`.
+std::string check_raise(const RestoredMachine& machine, const kv::Applier& saved, Revision before,
+                        std::int64_t booted) {
   const kv::Applier& state = machine.member->replica().applier();
   const mvcc::Store& store = state.store();
   const std::int64_t revision = store.current_revision().value();
-  const std::int64_t by_clock = days * 86'400 * 100'000;
   if (machine.served != store.current_revision()) return "serves before its revision is raised";
-  if (revision < before.value() + billion) return "may repeat revisions that clients have seen";
-  if (revision < by_clock && by_clock < 100'000 * billion) return "may repeat the revisions of an earlier restore";
+  if (booted < 1'000 * billion || booted >= 100'000 * billion) {
+    if (revision < before.value() + billion) return "may repeat revisions that clients have seen";
+  } else {
+    if (revision < booted || revision <= before.value()) return "may repeat the revisions of an earlier recovery";
+    if (revision > clock_number(machine)) return "is ahead of the clock, so a later recovery may repeat its revisions";
+  }
   if (revision >= 100'000 * billion) return "has a revision of more than 14 digits";
   if (store.compact_revision() != store.current_revision()) return "lets watchers resume in the lost history";
   const bool is_same = store.sum_of_hashes() == saved.store().sum_of_hashes() &&
@@ -163,6 +173,7 @@ std::string check_restored_cluster(const backup::Database& database, const Finge
   const std::int64_t days = prng.between(std::int64_t{-1}, std::int64_t{37}) * 365;
   const Duration clock_ahead = Duration::seconds(days * 86'400);
   for (RestoredMachine& machine : machines) machine.boot(clock_ahead);
+  std::int64_t booted = clock_number(machines.front());
   if (!is_mixed && prng.chance(1, 2)) {
     const auto has_leader = [](const RestoredMachine& one) {
       return !one.member || one.member->replica().status().is_leader;
@@ -182,7 +193,7 @@ std::string check_restored_cluster(const backup::Database& database, const Finge
     if (!std::ranges::all_of(machines, is_as_saved)) return "a restored member has another state";
   } else {
     for (const RestoredMachine& machine : machines) {
-      const std::string fault = check_raise(machine, saved, saved.store().current_revision(), days);
+      const std::string fault = check_raise(machine, saved, saved.store().current_revision(), booted);
       if (!fault.empty()) return "a restored member " + fault;
     }
   }
@@ -193,8 +204,9 @@ std::string check_restored_cluster(const backup::Database& database, const Finge
   const Revision before = *survivor.served;
   survivor.lose_power();
   survivor.boot(clock_ahead, true);
+  booted = clock_number(survivor);
   if (std::string fault = await_service(world, machines); !fault.empty()) return fault;
-  const std::string fault = check_raise(survivor, saved, before, days);
+  const std::string fault = check_raise(survivor, saved, before, booted);
   return fault.empty() ? "" : "a forced member " + fault;
 }
 
