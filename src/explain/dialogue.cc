@@ -5,6 +5,7 @@
 #include "api/locks/lock_service.h"
 #include "core/kv/fields.h"
 #include "core/proto/field_numbers.h"
+#include "core/replica/requests/leader_calls.h"
 
 namespace metastore::explain {
 

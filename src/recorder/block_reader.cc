@@ -6,6 +6,7 @@
 #include "core/base/field_codec.h"
 #include "core/base/text.h"
 #include "core/raft/state.h"
+#include "core/replica/parts.h"
 #include "core/replica/stored/state_rows.h"
 #include "recorder/redaction.h"
 

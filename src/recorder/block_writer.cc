@@ -3,6 +3,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/field_codec.h"
 #include "core/raft/state.h"
+#include "core/replica/parts.h"
 #include "recorder/digest.h"
 
 namespace metastore::recorder {

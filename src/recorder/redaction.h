@@ -8,7 +8,11 @@
 #include <set>
 #include <string>
 
+#include "core/replica/maintenance/state_hashes.h"
+#include "core/replica/maintenance/state_vote.h"
 #include "core/replica/replica.h"
+#include "core/replica/snapshots/snapshot_sender.h"
+#include "core/replica/stored/image_reader.h"
 
 namespace metastore::recorder {
 

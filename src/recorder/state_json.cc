@@ -3,6 +3,7 @@
 #include "core/base/field_codec.h"
 #include "core/base/text.h"
 #include "core/raft/state.h"
+#include "core/replica/parts.h"
 
 namespace metastore::recorder {
 namespace {

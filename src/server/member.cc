@@ -432,7 +432,7 @@ bool LocalMember::is_learner() const { return replica().status().is_learner; }
 bool LocalMember::awaits_peers() const {
   const Instant now = ports_.loop.now();
   const auto is_down = [&](MemberId voter) {
-    if (replica().config().avoids_sick_members) return replica().health().is_reported_down(now, voter);
+    if (replica().config().avoids_sick_members) return replica().is_reported_down(now, voter);
     // Without reports, it knows only its own connections.
     return gateway_.serves_since() <= now - Duration::seconds(5) && !peers_.link->is_connected(voter) &&
            !peers_.link->acceptor().is_admitted(voter);

@@ -131,7 +131,7 @@ class LocalMember final : private port::MemberFacts {
   Instant awaits_leader_until(Instant deadline) const override;
   bool is_learner() const override;
   bool has_started() const override { return gateway_.serves_since() != Instant::never(); }
-  bool sends_clients_away() const override { return replica().health().sends_clients_away(); }
+  bool sends_clients_away() const override { return replica().sends_clients_away(); }
   bool awaits_peers() const override;
   const Memory& memory() const override { return replica().memory(); }
   std::string cluster_id() const override;

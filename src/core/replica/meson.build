@@ -2,27 +2,26 @@
 # the compiler inlines freely.
 is_split = optimises_less and get_option('b_pgo') == 'off' and not meson.is_cross_build()
 replica_lib = static_library('replica', host_sources,
-  'catch_up_pace.cc', 'lease_duty.cc', 'replica.cc', 'boundary/effects.cc', 'boundary/input.cc',
-  'boundary/peer_messages.cc', 'maintenance/auto_compaction.cc', 'maintenance/backups.cc', 'maintenance/compactions.cc',
-  'maintenance/defragmentation.cc', 'maintenance/key_hashes.cc', 'maintenance/record_check.cc',
-  'maintenance/state_vote.cc', 'maintenance/space_alarm.cc', 'maintenance/state_baseline.cc',
-  'maintenance/state_comparison.cc', 'maintenance/state_hashes.cc', 'members/forced_cluster.cc',
-  'members/leader_observer.cc', 'members/leader_transfers.cc', 'members/log_loss.cc', 'members/peer_list.cc',
-  'members/publication.cc', 'members/replacements.cc', 'requests/admissions.cc', 'requests/calls.cc',
-  'requests/keep_alives.cc', 'requests/large_answers.cc', 'requests/large_transactions.cc', 'requests/leader_calls.cc',
-  'requests/logins.cc', 'requests/proposal_router.cc', 'requests/proposals.cc', 'requests/reads.cc',
-  'requests/prefix_quotas.cc', 'members/health.cc', 'members/initial_root.cc',
-  'read_server.cc', 'router.cc', 'requests/trail.cc',
-  'requests/reconfiguration.cc',
-  'requests/update_replies.cc',
-  'requests/rewrites.cc', 'requests/responses.cc', 'requests/streams.cc', 'requests/waiting.cc',
-  'shared/pin_bounds.cc', 'shared/replica_state.cc', 'shared/write_backlog.cc', 'snapshots/checkpoint_schedule.cc',
-  'snapshots/snapshot_exchange.cc', 'snapshots/snapshot_receiver.cc', 'snapshots/snapshot_sender.cc',
-  'stored/baseline.cc', 'stored/checkpoint.cc', 'stored/checkpoint_builder.cc', 'stored/cluster_version.cc',
-  'stored/command_level.cc', 'stored/conf_change.cc', 'stored/image.cc', 'stored/image_reader.cc',
-  'stored/member_id.cc', 'stored/members.cc', 'stored/state_rows.cc', 'values/prefetcher.cc', 'values/value_cache.cc',
+  # The parts stand together, so that an edit of their headers compiles two units at most.
+  'read_server.cc', 'replica.cc', 'router.cc', 'catch_up_pace.cc', 'lease_duty.cc', 'maintenance/backups.cc',
+  'maintenance/compactions.cc', 'maintenance/defragmentation.cc', 'maintenance/key_hashes.cc',
+  'maintenance/record_check.cc', 'maintenance/space_alarm.cc', 'maintenance/state_comparison.cc',
+  'maintenance/state_vote.cc', 'members/health.cc', 'members/initial_root.cc', 'members/leader_observer.cc',
+  'members/leader_transfers.cc', 'members/peer_list.cc', 'members/publication.cc', 'members/replacements.cc',
+  'requests/large_transactions.cc', 'requests/leader_calls.cc', 'requests/logins.cc', 'requests/prefix_quotas.cc',
+  'requests/proposal_router.cc', 'requests/reconfiguration.cc', 'requests/rewrites.cc', 'requests/update_replies.cc',
+  'snapshots/checkpoint_schedule.cc', 'snapshots/snapshot_exchange.cc', 'values/prefetcher.cc', 'values/value_cache.cc',
+  # What they are made of.
+  'boundary/effects.cc', 'boundary/input.cc', 'boundary/peer_messages.cc', 'maintenance/auto_compaction.cc',
+  'maintenance/state_baseline.cc', 'maintenance/state_hashes.cc', 'members/forced_cluster.cc', 'members/log_loss.cc',
+  'requests/admissions.cc', 'requests/calls.cc', 'requests/keep_alives.cc', 'requests/large_answers.cc',
+  'requests/proposals.cc', 'requests/reads.cc', 'requests/responses.cc', 'requests/streams.cc', 'requests/trail.cc',
+  'requests/waiting.cc', 'shared/pin_bounds.cc', 'shared/replica_state.cc', 'shared/write_backlog.cc',
+  'snapshots/snapshot_receiver.cc', 'snapshots/snapshot_sender.cc', 'stored/baseline.cc', 'stored/checkpoint.cc',
+  'stored/checkpoint_builder.cc', 'stored/cluster_version.cc', 'stored/command_level.cc', 'stored/conf_change.cc',
+  'stored/image.cc', 'stored/image_reader.cc', 'stored/member_id.cc', 'stored/members.cc', 'stored/state_rows.cc',
   include_directories: root_inc, dependencies: [proto_dep, raft_dep, kv_dep, watch_dep, absl_dep],
-  override_options: 'unity_size=' + (is_split ? '17' : '80'))
+  override_options: 'unity_size=' + (is_split ? '18' : '80'))
 replica_dep = declare_dependency(link_with: replica_lib, include_directories: root_inc,
   dependencies: [proto_dep, raft_dep, kv_dep, watch_dep])
 if part == 'all' or part == 'checked'

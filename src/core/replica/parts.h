@@ -1,6 +1,7 @@
 // The parts of a replica. Each has one task, and these two functions:
 // - wake_at(now) returns when it next has something to do, or `now` if it has work left.
 // - on_replaced() forgets what it knows of the applied state, which a snapshot has just replaced.
+// No header includes this one, so that an edit of a part rebuilds little.
 #ifndef METASTORE_CORE_REPLICA_PARTS_H_
 #define METASTORE_CORE_REPLICA_PARTS_H_
 
@@ -36,79 +37,47 @@
 namespace metastore {
 
 struct Parts {
-  Parts(ReplicaState& state, Calls& calls, Instant now)
-      : checkpoints(state),
-        snapshots(state, checkpoints),
-        leader(state, calls),
-        changes(state, calls),
-        proposals(state, calls, changes, checkpoints),
-        update_replies(state, calls, proposals),
-        large_transactions(state, calls.waiting),
-        rewrites(state, calls.waiting, checkpoints),
-        leader_calls(state, calls),
-        logins(state, calls, proposals),
-        leases(state, calls, leader_calls),
-        space(state, calls, proposals, changes),
-        comparison(state, calls, proposals, changes, leader, now),
-        records(state, now),
-        key_hashes(state, calls),
-        backups(state, calls, checkpoints),
-        compactions(state, calls, snapshots, backups, now),
-        defragmentation(state, calls, space, checkpoints),
-        transfers(state, calls),
-        publication(state, calls, proposals, leader, now),
-        peers(state),
-        prefetcher(state, calls.watches),
-        values(state, checkpoints),
-        pace(state, changes),
-        replacements(state, changes, transfers),
-        quotas(state, calls),
-        health(state, calls, changes, publication, replacements),
-        initial_root(state) {}
+  ReplicaState& state;
+  Calls& calls;
+  const Instant began;
 
-  CheckpointSchedule checkpoints;
-  SnapshotExchange snapshots;
-  LeaderObserver leader;
-  Reconfiguration changes;
-  ProposalRouter proposals;
-  UpdateReplies update_replies;
-  LargeTransactions large_transactions;
-  Rewrites rewrites;
-  LeaderCalls leader_calls;
-  Logins logins;
-  LeaseDuty leases;
-  SpaceAlarm space;
-  StateComparison comparison;
-  RecordCheck records;
-  KeyHashes key_hashes;
-  Backups backups;
-  Compactions compactions;
-  Defragmentation defragmentation;
-  LeaderTransfers transfers;
-  Publication publication;
-  PeerList peers;
-  Prefetcher prefetcher;
-  ValueCache values;
-  CatchUpPace pace;
-  Replacements replacements;
-  PrefixQuotas quotas;
-  Health health;
-  InitialRoot initial_root;
-  METASTORE_FIELDS(checkpoints, snapshots, leader, changes, proposals, large_transactions, leader_calls, logins, leases,
-                   space, comparison, key_hashes, backups, compactions, defragmentation, transfers, publication, peers,
-                   prefetcher, values, pace, replacements, quotas, health, initial_root, rewrites, update_replies,
-                   records);
+  CheckpointSchedule checkpoints{state};
+  SnapshotExchange snapshots{state, checkpoints};
+  LeaderObserver leader{state, calls};
+  Reconfiguration changes{state, calls};
+  ProposalRouter proposals{state, calls, changes, checkpoints};
+  UpdateReplies update_replies{state, calls, proposals};
+  LargeTransactions large_transactions{state, calls.waiting};
+  Rewrites rewrites{state, calls.waiting, checkpoints};
+  LeaderCalls leader_calls{state, calls};
+  Logins logins{state, calls, proposals};
+  LeaseDuty leases{state, calls, leader_calls};
+  SpaceAlarm space{state, calls, proposals, changes};
+  StateComparison comparison{state, calls, proposals, changes, leader, began};
+  RecordCheck records{state, began};
+  KeyHashes key_hashes{state, calls};
+  Backups backups{state, calls, checkpoints};
+  Compactions compactions{state, calls, snapshots, backups, began};
+  Defragmentation defragmentation{state, calls, space, checkpoints};
+  LeaderTransfers transfers{state, calls};
+  Publication publication{state, calls, proposals, leader, began};
+  PeerList peers{state};
+  Prefetcher prefetcher{state, calls.watches};
+  ValueCache values{state, checkpoints};
+  CatchUpPace pace{state, changes};
+  Replacements replacements{state, changes, transfers};
+  PrefixQuotas quotas{state, calls};
+  Health health{state, calls, changes, publication, replacements};
+  InitialRoot initial_root{state};
+  METASTORE_FIELDS(checkpoints, snapshots, leader, changes, proposals, update_replies, large_transactions, rewrites,
+                   leader_calls, logins, leases, space, comparison, records, key_hashes, backups, compactions,
+                   defragmentation, transfers, publication, peers, prefetcher, values, pace, replacements, quotas,
+                   health, initial_root);
 };
 
-/// Calls `function` with all parts. The binding names each one, so a new part does not compile until it is here.
-auto with_all(auto& parts, const auto& function) {
-  auto& [checkpoints, snapshots, leader, changes, proposals, update_replies, large_transactions, rewrites, leader_calls,
-         logins, leases, space, comparison, records, key_hashes, backups, compactions, defragmentation, transfers,
-         publication, peers, prefetcher, values, pace, replacements, quotas, health, initial_root] = parts;
-  return function(checkpoints, snapshots, leader, changes, proposals, update_replies, large_transactions, rewrites,
-                  leader_calls, logins, leases, space, comparison, records, key_hashes, backups, compactions,
-                  defragmentation, transfers, publication, peers, prefetcher, values, pace, replacements, quotas,
-                  health, initial_root);
+/// Calls `function` with all parts.
+void with_all(auto& parts, const auto& function) {
+  Fields::visit(parts, [&function](std::string_view, auto&... part) { function(part...); });
 }
 
 }  // namespace metastore

@@ -10,6 +10,7 @@
 #include "core/kv/first_key.h"
 #include "core/raft/log.h"
 #include "core/replica/members/log_loss.h"
+#include "core/replica/parts.h"
 #include "core/replica/requests/reply_cost.h"
 #include "core/replica/shared/write_backlog.h"
 
@@ -28,7 +29,7 @@ bool is_conflict(const kv::Applied& applied) {
 Replica::Replica(const Config& config, Recovered recovered, Instant now)
     : state_(config, std::move(recovered), now),
       calls_(state_.config, state_.holds, state_.memory),
-      parts_(state_, calls_, now) {
+      own_parts_(std::make_unique<Parts>(state_, calls_, now)) {
   calls_.watches.access().follow(state_.accounts());
   calls_.watches.on_applied(state_.store());
   charge_memory();
@@ -243,6 +244,24 @@ void Replica::charge_memory() {
   memory.charge(Use::watchers, calls_.watches.watchers().held_bytes());
 }
 
+Instant Replica::awaits_leader_until(Instant now, Instant deadline) const {
+  return parts_.leader.awaits_until(now, deadline);
+}
+
+const mvcc::QuotaUsage& Replica::quota_usage() const { return parts_.quotas.usage(); }
+
+bool Replica::is_resigning() const { return parts_.transfers.is_resigning() || raft().transferee() != MemberId(); }
+
+const std::string& Replica::defragment_failure() const { return parts_.defragmentation.failure(); }
+
+const std::optional<StateHash>& Replica::compared_hash() const { return parts_.comparison.own(); }
+
+bool Replica::sends_clients_away() const { return parts_.health.sends_clients_away(); }
+
+bool Replica::is_reported_down(Instant now, MemberId member) const {
+  return parts_.health.is_reported_down(now, member);
+}
+
 bool Replica::is_engine_behind() const { return WriteBacklog(state_).slows_clients(); }
 
 bool Replica::awaits_checkpoint() const { return parts_.rewrites.delays_next_entry(); }
@@ -256,8 +275,9 @@ Instant Replica::wake_at(Instant now) const {
       calls_.scheduler.has_more() || router_.can_resume()) {
     return now;
   }
-  return std::min({with_all(parts_, [now](const auto&... part) { return std::min({part.wake_at(now)...}); }),
-                   state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(),
+  Instant of_parts;
+  with_all(parts_, [&](const auto&... part) { of_parts = std::min({part.wake_at(now)...}); });
+  return std::min({of_parts, state_.raft.wake_at(), calls_.waiting.next_deadline(), calls_.streams.next_deadline(),
                    calls_.watches.wake_at(), calls_.large_answers.wake_at(), calls_.refuses_deferred_at});
 }
 

@@ -5,15 +5,16 @@
 #define METASTORE_CORE_REPLICA_REPLICA_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "core/base/fields.h"
+#include "core/mvcc/quota_usage.h"
 #include "core/replica/boundary/applied_entry.h"
 #include "core/replica/boundary/peer_messages.h"
 #include "core/replica/boundary/status.h"
-#include "core/replica/parts.h"
 #include "core/replica/read_server.h"
 #include "core/replica/router.h"
 #include "core/replica/shared/pin_bounds.h"
@@ -33,7 +34,7 @@ class Replica {
 
   ReplicaStatus status() const { return read_server_.status(); }
   /// See LeaderObserver::awaits_until().
-  Instant awaits_leader_until(Instant now, Instant deadline) const { return parts_.leader.awaits_until(now, deadline); }
+  Instant awaits_leader_until(Instant now, Instant deadline) const;
   ReplicaMetrics metrics() const;
   ReplicaProgress progress() const {
     return {state_.applied_index, state_.store().freed_records(), state_.is_leader(),     state_.raft.role(),
@@ -50,19 +51,21 @@ class Replica {
   const mvcc::Holds& holds() const { return state_.holds; }
   PinBounds pin_bounds() const { return PinBounds(state_); }
   const Memory& memory() const { return state_.memory; }
-  const mvcc::QuotaUsage& quota_usage() const { return parts_.quotas.usage(); }
+  const mvcc::QuotaUsage& quota_usage() const;
   bool is_memory_full(std::uint64_t more_bytes = 0) const { return state_.is_memory_full(more_bytes); }
   bool differs() const { return state_.differs(); }
   bool is_outvoted() const { return state_.standing == Standing::outvoted; }
   bool has_store() const { return state_.has_store; }
   /// Whether an exit now would leave the cluster without a leader, although a transfer may prevent that.
-  bool is_resigning() const { return parts_.transfers.is_resigning() || raft().transferee() != MemberId(); }
+  bool is_resigning() const;
   /// See MemberFacts.
   bool is_engine_behind() const;
   /// Whether the next entry waits for the running checkpoint, because the last ones have changed too much.
   bool awaits_checkpoint() const;
-  const std::string& defragment_failure() const { return parts_.defragmentation.failure(); }
-  const Health& health() const { return parts_.health; }
+  const std::string& defragment_failure() const;
+  /// See Health for these two.
+  bool sends_clients_away() const;
+  bool is_reported_down(Instant now, MemberId member) const;
   const Calls& calls() const { return calls_; }
   std::uint64_t proposals_pending() const { return calls_.waiting.proposals(); }
   /// The hash of the whole replicated state at the last applied entry.
@@ -72,7 +75,7 @@ class Replica {
   const Config& config() const { return state_.config; }
   const kv::Applier& applier() const { return *state_.applier; }
   /// The hash that this member compares with its peers.
-  const std::optional<StateHash>& compared_hash() const { return parts_.comparison.own(); }
+  const std::optional<StateHash>& compared_hash() const;
   /// Whether the configuration, the fields and the records of all checkpoints so far are the whole state. That is so
   /// between turns, if no record is new, and no entry, hash, received snapshot or freeing of records is under way.
   bool can_be_saved() const;
@@ -127,7 +130,8 @@ class Replica {
 
   ReplicaState state_;
   Calls calls_;
-  Parts parts_;
+  const std::unique_ptr<Parts> own_parts_;
+  Parts& parts_ = *own_parts_;
   std::optional<Trail> trail_;
   Router router_{state_, calls_, parts_, trail_};
   ReadServer read_server_{state_, calls_, parts_};

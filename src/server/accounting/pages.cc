@@ -153,7 +153,7 @@ class AccountingWriter {
     json_.number("proposals_pending", replica_.proposals_pending());
     json_.number("memory_limit_bytes", replica_.memory().limit_bytes());
     const ReplicaCounts counts = replica_.metrics().counts;
-    json_.flag("sends_clients_away", replica_.health().sends_clients_away());
+    json_.flag("sends_clients_away", replica_.sends_clients_away());
     json_.number("step_downs", counts.step_downs);
     json_.number("handovers", counts.handovers);
     json_.flag("is_memory_full", replica_.is_memory_full() || replica_.memory().is_crowded());

@@ -57,7 +57,7 @@ void write_server(MetricsPage& page, const MetricsSources& sources, const Replic
   page.counter("etcd_server_proposals_failed_total", "Proposals that were lost, or not applied by their deadline.")
       .sample(metrics.counts.proposals_failed);
   page.gauge("metastore_sends_clients_away", "1 while this member cannot serve, and sends its clients to others.")
-      .sample(sources.replica.health().sends_clients_away() ? 1 : 0);
+      .sample(sources.replica.sends_clients_away() ? 1 : 0);
   page.gauge("metastore_data_differs", "1 while this member serves no keys, because its data differs from its peers'.")
       .sample(status.differs ? 1 : 0);
   page.gauge("metastore_root_password_unused",

@@ -56,7 +56,7 @@ void Checkup::choose_member() {
     const Machine& machine = *machines_[number - 1];
     if (!machine.is_admitted()) continue;
     if (machine.is_down() || !machine.is_ready() || machine.status().leader != leader.id()) return;
-    if (machine.replica().members().is_provisional() || machine.replica().health().sends_clients_away()) return;
+    if (machine.replica().members().is_provisional() || machine.replica().sends_clients_away()) return;
     // Under a tiny append window, a follower needs minutes to gain on the lease checkpoints. Its reads would time out.
     if (machine.status().applied_index.plus(8) < leader.status().commit_index) return;
     const auto is_cut = [&](const auto& other) {

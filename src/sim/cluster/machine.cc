@@ -159,9 +159,8 @@ std::vector<std::vector<MemberId>> Machine::configurations() const {
 
 const PromptnessObserver* Machine::serving() const {
   if (!transport_.is_open() || is_paused() || is_draining() || !replica().has_store()) return nullptr;
-  return around_.plan.uses_sockets && (!is_ready() || replica().health().sends_clients_away())
-             ? nullptr
-             : &member_oracles_.promptness();
+  return around_.plan.uses_sockets && (!is_ready() || replica().sends_clients_away()) ? nullptr
+                                                                                      : &member_oracles_.promptness();
 }
 
 bool Machine::knows_all_members() const {

@@ -222,7 +222,7 @@ void Sickness::call(std::uint64_t number) {
   const auto send = [&](std::string line) {
     calls_.emplace_back(transports_.of(number), machine.id(), std::move(line), is_owed);
   };
-  if (machine.replica().health().sends_clients_away()) {
+  if (machine.replica().sends_clients_away()) {
     if (is_healed) fail(Oracle::no_false_alarm, "a member does not take its clients again");
     return send("GET /readyz => 503 *sends its clients away*");
   }
@@ -277,7 +277,7 @@ void Sickness::check_streams() {
     if (std::exchange(client.revision, revision) != revision) client.applied_in = second_;
     const auto check = [&](kv::Method stream, bool is_ended) {
       if (!spares(number, stream)) return;
-      spared_ += machine.replica().health().sends_clients_away();
+      spared_ += machine.replica().sends_clients_away();
       if (is_ended) fail(Oracle::keeps_working_streams, "a member ends a working " + std::string(kv::name(stream)));
     };
     ClientCall& stream = client.keep_alives;

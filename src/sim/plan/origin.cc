@@ -1,6 +1,7 @@
 #include "sim/plan/origin.h"
 
 #include "core/raft/quorum.h"
+#include "core/replica/stored/image_reader.h"
 #include "core/replica/stored/state_rows.h"
 #include "storage/recovery.h"
 

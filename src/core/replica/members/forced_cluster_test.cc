@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "core/replica/driver_test.h"
+#include "core/replica/stored/conf_change.h"
 #include "core/replica/stored/raise.h"
 
 namespace metastore::testing {

@@ -83,7 +83,7 @@ struct ReportingCluster : testing::Cluster {
     return leader();
   }
 
-  bool is_away() { return at(sick).replica.health().sends_clients_away(); }
+  bool is_away() { return at(sick).replica.sends_clients_away(); }
 
   std::uint64_t first_leader = 0;
   std::uint64_t sick = 0;  ///< The follower with the lower id, which wins a tie.
@@ -190,7 +190,7 @@ TEST_CASE("a leader steps down for blocked links only if the idle disks of its f
     cluster.is_probing = true;
     cluster.pass(15);
     CHECK((cluster.leader() != cluster.first_leader) == do_disks_work);
-    CHECK(cluster.at(cluster.first_leader).replica.health().sends_clients_away() == do_disks_work);
+    CHECK(cluster.at(cluster.first_leader).replica.sends_clients_away() == do_disks_work);
   }
 }
 

@@ -112,7 +112,7 @@ bool RefusalOracle::has_cause(const Call& call, ErrorCode error) const {
       return alarmed_at_ >= call.since;
     case ErrorCode::stopped:
       // The oracle liveness/keeps-working-streams checks these.
-      if (call.method == kv::Method::lease_keep_alive && replica_.health().sends_clients_away()) return true;
+      if (call.method == kv::Method::lease_keep_alive && replica_.sends_clients_away()) return true;
       // The oracle auth/exact-permissions checks these.
       if (call.method == kv::Method::watch && replica_.accounts().is_used()) return true;
       return (is_stopping_ && is_endless(call.method)) || has_run_ || lacks_store_ || replica_.status().is_removed ||

@@ -60,7 +60,7 @@ std::string_view FalseAlarmOracle::on_turn(const Replica& replica, const Effects
   awaits_read_ = reads.has_gathered() || reads.confirmed() < reads.begun() || (awaits_read_ && !is_answered);
   if (!awaits_read_) read_at_ = now_;
 
-  if (replica.health().sends_clients_away() && now_ >= peer_served_at_ + timeout * 2)
+  if (replica.sends_clients_away() && now_ >= peer_served_at_ + timeout * 2)
     return "sends its clients away, although no peer serves";
   if (effects.send_away == true && now_ < std::min({applied_at_, led_at_, read_at_}) + timeout * 5 &&
       !loses_large_messages(timeout))

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/kv/cost.h"
 #include "core/raft/quorum.h"
 
 namespace metastore::sim {
