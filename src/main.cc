@@ -237,7 +237,7 @@ class Server {
       : configuration_(configuration), init_system_(loop_, logger_, environment) {}
 
   Step open_log() {
-    if (const auto opened = logger_.open(); !opened) return opened.error();
+    TRY(logger_.open());
     if (const auto locked = configuration_.locks_memory ? lock_memory() : Done{}; !locked) {
       logger_.log({{LogLevel::warn, "failed to lock memory", {{"error", locked.error()}}}});
     }
@@ -278,8 +278,8 @@ class Server {
       return std::string("file descriptor limit is too low for the member's own files; raise ulimit -n above 150");
     loop_.sockets().limit_to(net::sockets_max());
     while (member_ == nullptr) {
-      if (Step done = open_directory(); !done) return done;
-      if (Step done = run_startup(); !done) return done;
+      TRY(open_directory());
+      TRY(run_startup());
     }
     if (directory_ == nullptr) return Done{};
     directory_->files->adopt_locks();
@@ -361,9 +361,7 @@ class Server {
     auto flags =
         state.kind == DirectoryState::Kind::empty ? discover(configuration_, loop_, tls_ports) : configuration_;
     if (!flags) return flags;
-    auto encryption = encryption_of(flags.value(), loop_, tls_ports);
-    if (!encryption) return encryption.error();
-    encryption_ = std::move(encryption).value();
+    encryption_ = TRY(encryption_of(flags.value(), loop_, tls_ports));
     MemberOptions& options = flags.value().member;
     options.sessions.limits = net::with_room_for_peers(options.sessions.limits, net::sockets_max());
     options.logins.root_password = root_password_;
@@ -376,21 +374,19 @@ class Server {
     port::Files& files = directory_ != nullptr ? static_cast<port::Files&>(*directory_->files) : no_disk_;
     auto state = read_directory(files, rejoins(configuration_));
     if (!state) return state.error().message();
-    const auto flags = flags_for(state.value());
-    if (!flags) return flags.error();
+    const auto flags = TRY(flags_for(state.value()));
     net::StopLoop stop(loop_);
-    Startup startup(flags.value(), std::move(state).value(),
+    Startup startup(flags, std::move(state).value(),
                     {loop_, {network_, encryption_.peers.get()}, files, logger_, stop});
     for (;;) {
-      if (Step done = startup.listens() ? prepare_to_wait() : Done{}; !done) return done;
-      if (Step done = wait_for(startup, flags.value().member, loop_, network_); !done) return done;
-      auto options = startup.finish();
-      if (!options) return options.error();
-      if (!options.value()) return Done{};
+      TRY(startup.listens() ? prepare_to_wait() : Done{});
+      TRY(wait_for(startup, flags.member, loop_, network_));
+      auto options = TRY(startup.finish());
+      if (!options) return Done{};
       // Discovery may know the member by another name.
-      options.value()->config.name = configuration_.member.config.name;
-      has_data_ = !options.value()->new_cluster;
-      auto member = LocalMember::boot(*options.value(), ports());
+      options->config.name = configuration_.member.config.name;
+      has_data_ = !options->new_cluster;
+      auto member = LocalMember::boot(*options, ports());
       if (member) {
         member_ = std::move(member).value();
         return Done{};

@@ -89,11 +89,10 @@ std::string FileName::text() const {
 
 StorageResult<FileWriter> FileWriter::create(port::Files& files, const std::string& name, const FileHead& head,
                                              bool compresses) {
-  if (const StorageStatus status = files.exists(name) ? files.remove(name) : Done{}; !status) return status.error();
-  auto file = files.open(name, port::OpenMode::create);
-  if (!file) return file.error();
+  TRY(files.exists(name) ? files.remove(name) : Done{});
+  auto file = TRY(files.open(name, port::OpenMode::create));
   FileWriter writer;
-  writer.file_ = std::move(file).value();
+  writer.file_ = std::move(file);
   writer.head_ = head;
   writer.compresses_ = compresses;
   std::string block;
@@ -102,7 +101,7 @@ StorageResult<FileWriter> FileWriter::create(port::Files& files, const std::stri
   encode_stamp(out, head.first, {});
   encode_stamp(out, head.last, head.first);
   out.bytes(head.gap);
-  if (const StorageStatus status = writer.write(block); !status) return status.error();
+  TRY(writer.write(block));
   return writer;
 }
 
@@ -142,14 +141,13 @@ StorageResult<FileReader> FileReader::open(port::Files& files, const std::string
   reader.path_ = std::move(path);
   reader.bytes_ = bytes.value();
   std::string line;
-  if (const StorageStatus status = reader.read(first_line.size(), line); !status) return status.error();
+  TRY(reader.read(first_line.size(), line));
   if (line != first_line) {
     return reader.damaged(line.starts_with(format_name) ? "its format is unknown; a newer version may have written it"
                                                         : "it is no file of an archive");
   }
-  const StorageResult<BytesView> block = reader.next();
-  if (!block) return block.error();
-  Decoder in(block.value());
+  const BytesView block = TRY(reader.next());
+  Decoder in(block);
   FileHead& head = reader.head_;
   const std::uint64_t code = in.u64();
   if (code >= std::size(endings)) in.fail();
@@ -174,9 +172,8 @@ StorageStatus FileReader::read(std::uint64_t bytes, std::string& out) {
 StorageResult<BytesView> FileReader::next() {
   const std::string block_at = "the block at offset " + std::to_string(offset_);
   std::string frame;
-  if (const StorageStatus status = read(frame_bytes, frame); !status) return status.error();
-  if (const StorageStatus status = read(load_little(BytesView(frame).substr(0, 4)), stored_); !status)
-    return status.error();
+  TRY(read(frame_bytes, frame));
+  TRY(read(load_little(BytesView(frame).substr(0, 4)), stored_));
   checksum_ = crc32c_extend(crc32c_extend(checksum_, BytesView(frame).substr(0, 8)), stored_);
   if (checksum_ != load_little(BytesView(frame).substr(8, 4))) return damaged(block_at + " has a wrong checksum");
   const std::size_t size = load_little(BytesView(frame).substr(4, 4));
@@ -195,9 +192,8 @@ port::StorageError FileReader::damaged(const std::string& what) const {
 
 StorageResult<const Entry*> EntryReader::next() {
   if (in_.at_end()) {
-    const StorageResult<BytesView> block = file_.next();
-    if (!block) return block.error();
-    in_ = Decoder(block.value());
+    const BytesView block = TRY(file_.next());
+    in_ = Decoder(block);
     if (in_.at_end() && entry_.stamp == file_.head().last) return nullptr;
   }
   const LogIndex index = entry_.stamp.index.next();

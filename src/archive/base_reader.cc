@@ -30,7 +30,7 @@ StorageResult<BaseReader::Slice> BaseReader::begin(port::Engine& engine) {
       const Status<RowError> status = table == Table::state ? image.take(table, key, value) : Done{};
       return status ? StorageStatus(Done{}) : port::StorageError{status.error().cause};
     });
-    if (const StorageStatus status = engine.read(table, take); !status) return status.error();
+    TRY(engine.read(table, take));
   }
   if (const Status<std::string> status = image.finish(); !status) return port::StorageError{status.error()};
   const mvcc::Store& store = image.applier->store();
@@ -46,9 +46,7 @@ StorageResult<BaseReader::Slice> BaseReader::next(port::Engine& engine, std::siz
     append_row(slice.rows, Table::records, key, value);
     return Done{};
   });
-  const StorageResult<bool> is_over = records_->read_some(engine, bytes, backup::RetainedRows::Values::whole, take);
-  if (!is_over) return is_over.error();
-  slice.is_last = is_over.value();
+  slice.is_last = TRY(records_->read_some(engine, bytes, backup::RetainedRows::Values::whole, take));
   return slice;
 }
 

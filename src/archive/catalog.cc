@@ -17,12 +17,11 @@ WallTime end_time(const History& history) { return history.spans().back().last.t
 auto series_of(const Filed& file) { return std::tie(file.name.member, file.name.series, file.name.data_id); }
 
 port::StorageResult<FileHead> head_of(const Filed& file) {
-  const auto reader = file.open();
-  if (!reader) return reader.error();
-  const FileHead& head = reader.value().head();
+  const auto reader = TRY(file.open());
+  const FileHead& head = reader.head();
   if (head.kind == file.name.kind && head.first.index == file.name.first && head.last.index == file.name.last)
     return head;
-  return reader.value().damaged("its name does not match its head");
+  return reader.damaged("its name does not match its head");
 }
 
 /// A stored series may have notes whose entries and bases are pruned.
@@ -183,9 +182,8 @@ History* Catalog::newest() {
 port::StorageResult<Catalog> read_catalog(std::span<const Source> sources, port::Logger* sink) {
   std::vector<Filed> files;
   for (const Source& source : sources) {
-    const auto names = source.files->list("");
-    if (!names) return names.error();
-    for (const std::string& text : names.value()) {
+    const auto names = TRY(source.files->list(""));
+    for (const std::string& text : names) {
       const std::optional<FileName> name = FileName::parse(text);
       if (name && name->text() == text) files.push_back({&source, *name, {}});
     }

@@ -24,13 +24,11 @@ std::uint64_t distance(const History& history, const Filed& base, const Target& 
 }
 
 StorageStatus read_entries(const Filed& file) {
-  auto opened = file.open();
-  if (!opened) return opened.error();
-  EntryReader reader(std::move(opened).value());
+  auto opened = TRY(file.open());
+  EntryReader reader(std::move(opened));
   for (;;) {
-    const StorageResult<const Entry*> entry = reader.next();
-    if (!entry) return entry.error();
-    if (entry.value() == nullptr) return Done{};
+    const Entry* const entry = TRY(reader.next());
+    if (entry == nullptr) return Done{};
   }
 }
 
@@ -123,13 +121,12 @@ StorageResult<std::unique_ptr<Replay>> replay_to(History& history, Target target
   while (const Filed* const base = base_for(history, target)) {
     auto replay = std::make_unique<Replay>(history, workplace);
     const std::size_t damages = history.damages().size();
-    const StorageResult<bool> is_loaded = replay->load(*base);
-    if (!is_loaded) return is_loaded.error();
-    if (!is_loaded.value()) continue;
+    const bool is_loaded = TRY(replay->load(*base));
+    if (!is_loaded) continue;
     storage::ProgressMeter progress(workplace.progress, "applying entries", distance(history, *base, target));
     const Entry* entry = replay->peek();
     for (; entry != nullptr && !target.lies_before(entry->stamp); entry = replay->peek()) {
-      if (const StorageStatus status = replay->apply(); !status) return status.error();
+      TRY(replay->apply());
       progress.advance(1);
     }
     const bool is_there = target.kind == Target::Kind::index && !target.lies_after(replay->stamp());
@@ -153,14 +150,13 @@ StorageResult<std::uint64_t> verify(History& history, const Workplace& workplace
   std::uint64_t applied = 0;
   for (auto base = std::ranges::find_if(files, is_sound_base); base != files.end();) {
     Replay replay(history, workplace);
-    const StorageResult<bool> is_loaded = replay.load(*base);
-    if (!is_loaded) return is_loaded.error();
+    const bool is_loaded = TRY(replay.load(*base));
     base = std::find_if(base + 1, files.end(), is_sound_base);
     const LogIndex end = base == files.end() ? LogIndex(UINT64_MAX) : base->head.last.index;
-    for (; is_loaded.value() && replay.stamp().index < end && replay.peek() != nullptr; ++applied) {
+    for (; is_loaded && replay.stamp().index < end && replay.peek() != nullptr; ++applied) {
       StorageStatus status = replay.apply();
       if (status) status = compare_ends(history, replay.stamp());
-      if (!status) return status.error();
+      TRY(status);
       applying.advance(1);
     }
   }

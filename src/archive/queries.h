@@ -57,14 +57,13 @@ port::StorageStatus visit_revisions(History& history, const Target& from, const 
     if (base.head.kind != FileKind::base || base.is_damaged || (first != nullptr && &base < first)) continue;
     if (last_index(base) <= reached || last_index(base) >= end) continue;
     Replay replay(history, workplace);
-    const port::StorageResult<bool> is_loaded = replay.load(base);
-    if (!is_loaded) return is_loaded.error();
+    const bool is_loaded = TRY(replay.load(base));
     // An earlier base may lead to the same entries.
-    if (!is_loaded.value() && &base == first) return visit_revisions(history, from, to, workplace, visit);
-    while (const Entry* entry = is_loaded.value() ? replay.peek() : nullptr) {
+    if (!is_loaded && &base == first) return visit_revisions(history, from, to, workplace, visit);
+    while (const Entry* entry = is_loaded ? replay.peek() : nullptr) {
       if (entry->stamp.index > end) return Done{};
       const Revision before = replay.stamp().revision;
-      if (const port::StorageStatus status = replay.apply(); !status) return status;
+      TRY(replay.apply());
       if (entry->stamp.revision > before && !from.lies_after(entry->stamp) && !to.lies_before(entry->stamp))
         visit(replay, *entry);
       reached = entry->stamp.index;

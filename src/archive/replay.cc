@@ -20,32 +20,28 @@ StorageResult<bool> Replay::load(const Filed& base) {
     return false;
   }
   if (const std::optional<Stamp> noted = history_.stamp_at(stamp_.index); status && noted) status = check(*noted, base);
-  if (!status) return status.error();
+  TRY(status);
   return true;
 }
 
 StorageStatus Replay::load_rows(const Filed& base) {
-  auto opened = base.open();
-  if (!opened) return opened.error();
-  FileReader& file = opened.value();
+  FileReader file = TRY(base.open());
   storage::ProgressMeter progress(workplace_.progress, "reading the base", base.name.bytes);
   Image image(Image::Source::checkpoint, {.small_value_bytes = workplace_.small_value_bytes, .has_disk = true});
   auto scratch = std::make_unique<backup::FileValues>(workplace_.scratch, "the scratch file");
   for (;;) {
     const std::uint64_t offset = file.offset();
-    const StorageResult<BytesView> block = file.next();
-    if (!block) return block.error();
-    if (block.value().empty()) break;
+    const BytesView block = TRY(file.next());
+    if (block.empty()) break;
     progress.advance(file.offset() - offset);
-    for (Decoder in(block.value()); !in.at_end();) {
+    for (Decoder in(block); !in.at_end();) {
       const auto table = static_cast<Table>(in.u64());
       const BytesView key = in.bytes();
       const BytesView value = in.bytes();
       if (!in.ok()) return file.damaged("a row cannot be read");
       if (const auto status = image.take(table, key, value); !status) return file.damaged(status.error().cause);
       if (table != Table::records || !image.applier->store().values().find(*decode_revision(key))) continue;
-      if (const StorageStatus status = scratch->append(*decode_revision(key), whole_row_message(value)); !status)
-        return status;
+      TRY(scratch->append(*decode_revision(key), whole_row_message(value)));
     }
   }
   if (const auto status = image.finish(); !status) return file.damaged(status.error());
@@ -87,7 +83,7 @@ StorageStatus Replay::apply() {
       return StorageError{"entry " + std::to_string(entry.stamp.index.value()) + " of " + file_->path() +
                           " has an unknown command; a newer version may have written it"};
     }
-    if (const auto applied = state_.apply(entry.command); !applied) return applied.error();
+    TRY(state_.apply(entry.command));
     // A baseline brings the ids of removed members.
     state_.members = {};
   }
@@ -120,7 +116,7 @@ StorageStatus Replay::shed() {
   for (; values.cached_bytes() > workplace_.cache_bytes; cached_.pop_front()) {
     const mvcc::Record record = values.find(cached_.front());
     if (!record) continue;
-    if (const StorageStatus status = scratch_->append(record.revision(), record.encoded()); !status) return status;
+    TRY(scratch_->append(record.revision(), record.encoded()));
     values.drop_oldest();
   }
   return Done{};

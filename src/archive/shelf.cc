@@ -45,7 +45,7 @@ Shelf::Shelf(port::Directory& directory, Owner owner, const Options& options)
 StorageStatus Shelf::tidy(WallTime now, bool compares) {
   now_ = now;
   compares = compares || files_ == nullptr || (!names_.empty() && !files_->exists(names_.back().text()));
-  if (const StorageStatus status = compares ? compare() : Done{}; !status) return status;
+  TRY(compares ? compare() : Done{});
   return make_room(0);
 }
 
@@ -56,9 +56,8 @@ void Shelf::close() {
 
 StorageStatus Shelf::compare() {
   // An open directory would stay in use after a mount has hidden it.
-  const StorageResult<port::Files*> files = directory_.open();
-  if (!files) return files.error();
-  files_ = files.value();
+  port::Files* const files = TRY(directory_.open());
+  files_ = files;
   const bool had_lock = std::exchange(has_lock_, directory_.lock(member_ + ".lock"));
   if (had_lock && !has_lock_) {
     findings_.warnings.push_back({LogLevel::warn,
@@ -66,12 +65,11 @@ StorageStatus Shelf::compare() {
                                   {{"name", member_}}});
   }
   if (part_prefix_.empty()) part_prefix_ = has_lock_ ? member_ : member_ + "-" + std::to_string(owner_.data_id.value());
-  const auto listed = files_->list("");
-  if (!listed) return listed.error();
+  const auto listed = TRY(files_->list(""));
   std::deque<FileName> present;
-  for (const std::string& text : listed.value()) {
+  for (const std::string& text : listed) {
     const bool is_part = (text == part_name(FileKind::base) && !base_) || text == part_name(FileKind::entries);
-    if (const StorageStatus status = is_part ? files_->remove(text) : Done{}; !status) return status;
+    TRY(is_part ? files_->remove(text) : Done{});
     const std::optional<FileName> name = FileName::parse(text);
     if (name && name->member == member_) present.push_back(*name);
   }
@@ -194,17 +192,16 @@ std::size_t Shelf::count_expired() const {
 }
 
 StorageStatus Shelf::make_room(std::uint64_t bytes) {
-  const StorageResult<std::uint64_t> free = files_->free_bytes("");
-  if (!free) return free.error();
+  const std::uint64_t free = TRY(files_->free_bytes(""));
   const std::uint64_t part_bytes = base_ ? base_->bytes() : 0;
-  const std::uint64_t room = storage::disk_share(free.value(), bytes_ + part_bytes);
+  const std::uint64_t room = storage::disk_share(free, bytes_ + part_bytes);
   // XFS frees removed files late, and btrfs reports no free space at all while it lacks room for metadata. Each pruning
   // would then seem to have failed, and cause the next one. So the room that it has counted on holds for a while.
-  if (now_ >= expected_until_ && free.value() > 0) expected_room_ = 0;
+  if (now_ >= expected_until_ && free > 0) expected_room_ = 0;
   const std::uint64_t expected = std::max(room, expected_room_);
   budget_bytes_ = std::min(options_.bytes_max, expected);
   const std::uint64_t before = bytes_;
-  if (const StorageStatus status = has_lock_ ? prune(part_bytes + bytes, expected) : Done{}; !status) return status;
+  TRY(has_lock_ ? prune(part_bytes + bytes, expected) : Done{});
   if (bytes_ < before && before + part_bytes + bytes > expected) {
     expected_room_ = expected;
     expected_until_ = {now_.unix_nanoseconds + Duration::seconds(30).nanoseconds()};
@@ -230,19 +227,18 @@ StorageStatus Shelf::prune(std::uint64_t bytes, std::uint64_t room) {
       findings_.warnings.push_back(
           {LogLevel::warn, "pruning the archive within its retention, for --archive-size", {}});
     }
-    if (const StorageStatus status = remove(0, next); !status) return status;
+    TRY(remove(0, next));
     expired -= std::min(expired, next);
   }
   // A quiet store keeps its base, but not its marks. The last expired file shows the age of those before it.
   for (std::size_t i = expired - std::min<std::size_t>(expired, 1); i-- > 0;) {
-    if (const StorageStatus status = names_[i].kind == FileKind::mark ? remove(i, i + 1) : Done{}; !status)
-      return status;
+    TRY(names_[i].kind == FileKind::mark ? remove(i, i + 1) : Done{});
   }
   // Entries after a gap have no base.
   const std::size_t loose = newest_chain().value_or(Chain()).end;
   while (bytes_ + bytes > budget_bytes_ && loose + 1 < names_.size()) {
     if (base_ && is_of_this_series(names_[loose]) && names_[loose].last >= base_->head().last.index) break;
-    if (const StorageStatus status = remove(loose, loose + 1); !status) return status;
+    TRY(remove(loose, loose + 1));
   }
   return Done{};
 }
@@ -268,7 +264,7 @@ std::string Shelf::part_name(FileKind kind) const {
 }
 
 StorageStatus Shelf::publish(FileWriter& file) {
-  if (const StorageStatus status = file.finish(); !status) return status;
+  TRY(file.finish());
   const FileHead& head = file.head();
   const auto seconds = static_cast<std::uint64_t>(head.last.time.unix_nanoseconds / second_nanoseconds);
   FileName name{member_, series_, owner_.data_id, head.first.index, head.last.index, seconds, file.bytes(), head.kind};
@@ -277,7 +273,7 @@ StorageStatus Shelf::publish(FileWriter& file) {
   StorageStatus status =
       is_kept ? files_->remove(part_name(head.kind)) : files_->rename(part_name(head.kind), name.text());
   if (status) status = files_->sync_directory("");
-  if (!status) return status;
+  TRY(status);
   has_written_ = true;
   if (std::ranges::binary_search(names_, name, is_before)) return Done{};
   bytes_ += name.bytes;
@@ -288,20 +284,17 @@ StorageStatus Shelf::publish(FileWriter& file) {
 StorageStatus Shelf::put(const FileHead& head, std::span<const std::string> blocks) {
   std::uint64_t bytes = 1;
   for (const std::string& block : blocks) bytes += block.size();
-  if (const StorageStatus status = make_room(bytes); !status) return status;
-  auto file = FileWriter::create(*files_, part_name(FileKind::entries), head, options_.compresses);
-  if (!file) return file.error();
+  TRY(make_room(bytes));
+  auto file = TRY(FileWriter::create(*files_, part_name(FileKind::entries), head, options_.compresses));
   for (const std::string& block : blocks) {
-    if (const StorageStatus status = file.value().add(block); !status) return status;
+    TRY(file.add(block));
   }
-  return publish(file.value());
+  return publish(file);
 }
 
 StorageStatus Shelf::begin_base(const FileHead& head) {
   base_.reset();
-  auto file = FileWriter::create(*files_, part_name(FileKind::base), head, options_.compresses);
-  if (!file) return file.error();
-  base_ = std::move(file).value();
+  base_ = TRY(FileWriter::create(*files_, part_name(FileKind::base), head, options_.compresses));
   return Done{};
 }
 

@@ -20,12 +20,11 @@ constexpr std::uint64_t read_ahead_bytes = 65'536;
 
 StorageResult<bolt::Meta> read_meta(port::File& file, const std::string& name, std::uint64_t offset) {
   std::string page(bolt::meta_bytes, '\0');
-  const StorageResult<std::size_t> got = file.read_at(offset, page);
-  if (!got) return got.error();
+  const std::size_t got = TRY(file.read_at(offset, page));
   if (offset == 0 && !bolt::has_magic(page)) {
     return StorageError{name + " is not a snapshot: it does not begin like a database of etcd"};
   }
-  if (got.value() < page.size()) return StorageError{name + " is cut short: it ends within its meta pages"};
+  if (got < page.size()) return StorageError{name + " is cut short: it ends within its meta pages"};
   // bbolt would use the other meta page, which may silently lack the last transaction.
   const std::optional<bolt::Meta> meta = bolt::decode_meta(page);
   if (!meta) return StorageError{name + " is damaged: a meta page is not valid"};
@@ -47,9 +46,8 @@ StorageResult<BoltReader> BoltReader::open(port::File& file, std::string name, p
   const StorageResult<bolt::Meta> second = read_meta(file, name, first.value().page_bytes);
   if (!second) return second.error();
   const bolt::Meta& meta = (second.value().transaction > first.value().transaction ? second : first).value();
-  const StorageResult<std::uint64_t> size = file.size();
-  if (!size) return size.error();
-  if (const std::uint64_t pages = size.value() / meta.page_bytes; pages < meta.pages) {
+  const std::uint64_t size = TRY(file.size());
+  if (const std::uint64_t pages = size / meta.page_bytes; pages < meta.pages) {
     return StorageError{name + " is cut short: it has " + std::to_string(pages) + " of its " +
                         std::to_string(meta.pages) + " pages"};
   }
@@ -61,7 +59,7 @@ StorageResult<BoltReader> BoltReader::open(port::File& file, std::string name, p
     return Done{};
   });
   Walk walk{add_bucket, bolt::bucket_flag};
-  if (const StorageStatus status = reader.read_page(meta.root, 0, walk); !status) return status.error();
+  TRY(reader.read_page(meta.root, 0, walk));
   return reader;
 }
 
@@ -81,9 +79,8 @@ void BoltReader::expect_hash(std::uint64_t bytes, port::Logger* progress) {
 
 StorageStatus BoltReader::conclude(StorageStatus status) {
   if (hash_ == nullptr) return status;
-  const StorageResult<bool> matches = std::exchange(hash_, nullptr)->matches();
-  if (!matches) return matches.error();
-  return matches.value() ? status : damaged("its SHA-256 hash does not match its contents");
+  const bool matches = TRY(std::exchange(hash_, nullptr)->matches());
+  return matches ? status : damaged("its SHA-256 hash does not match its contents");
 }
 
 StorageStatus BoltReader::read(std::string_view bucket, port::RowVisitor& visitor) {
@@ -115,9 +112,8 @@ StorageResult<BytesView> BoltReader::pages_at(std::uint64_t first, std::uint64_t
     const std::size_t size = (end - first) * meta_.page_bytes;
     window_.resize(std::max(window_.size(), size));
     window_begin_ = window_end_ = first;
-    const StorageResult<std::size_t> got = file_->read_at(first * meta_.page_bytes, {window_.data(), size});
-    if (!got) return got.error();
-    if (got.value() < size) return damaged("it became shorter while it was read");
+    const std::size_t got = TRY(file_->read_at(first * meta_.page_bytes, {window_.data(), size}));
+    if (got < size) return damaged("it became shorter while it was read");
     window_end_ = end;
   }
   return BytesView(window_).substr((first - window_begin_) * meta_.page_bytes, count * meta_.page_bytes);
@@ -125,23 +121,19 @@ StorageResult<BytesView> BoltReader::pages_at(std::uint64_t first, std::uint64_t
 
 StorageStatus BoltReader::read_page(std::uint64_t page, std::size_t depth, Walk& walk) {
   if (depth > depth_max) return damaged("a tree is too deep");
-  if (const StorageStatus status = claim(page, 1); !status) return status;
-  const StorageResult<BytesView> first = pages_at(page, 1);
-  if (!first) return first.error();
-  const bolt::Header header = bolt::decode_header(first.value());
+  TRY(claim(page, 1));
+  const BytesView first = TRY(pages_at(page, 1));
+  const bolt::Header header = bolt::decode_header(first);
   if (header.id != page) return damaged("page " + std::to_string(page) + " is missing");
-  if (const StorageStatus status = claim(page + 1, header.overflow); !status) return status;
-  const StorageResult<BytesView> node = pages_at(page, 1 + header.overflow);
-  if (!node) return node.error();
+  TRY(claim(page + 1, header.overflow));
+  const BytesView node = TRY(pages_at(page, 1 + header.overflow));
   const std::uint64_t offset = page * meta_.page_bytes;
   // A branch is copied, because reading its children overwrites the window. Only leaves are given to the hash: a branch
   // may lie far ahead in the file, and the hash would then read all the leaves before it a second time.
-  if (bolt::decode_header(node.value()).kind != bolt::Kind::leaf)
-    return read_node(std::string(node.value()), offset, depth, walk);
+  if (bolt::decode_header(node).kind != bolt::Kind::leaf) return read_node(std::string(node), offset, depth, walk);
   leaf_end_ = page + 1 + header.overflow;
-  if (const StorageStatus status = hash_ != nullptr ? hash_->follow(offset, node.value()) : Done{}; !status)
-    return status;
-  return read_node(node.value(), offset, depth, walk);
+  TRY(hash_ != nullptr ? hash_->follow(offset, node) : Done{});
+  return read_node(node, offset, depth, walk);
 }
 
 StorageStatus BoltReader::read_node(BytesView node, std::uint64_t offset, std::size_t depth, Walk& walk) {
@@ -174,9 +166,7 @@ StorageStatus BoltReader::read_node(BytesView node, std::uint64_t offset, std::s
       if (is_leaf || (next < elements_end && rest.substr(0, bolt::number_at(node, next + 4, 4)) <= first)) continue;
     }
     value_offset_ = offset + at + position + key_size;
-    const StorageStatus status =
-        is_leaf ? walk.visitor.row(key, value) : read_page(bolt::number_at(node, at + 8, 8), depth + 1, walk);
-    if (!status) return status.error();
+    TRY(is_leaf ? walk.visitor.row(key, value) : read_page(bolt::number_at(node, at + 8, 8), depth + 1, walk));
   }
   return Done{};
 }

@@ -46,20 +46,17 @@ struct EtcdMember {
 };
 
 StorageResult<Database> load_file(port::Files& files, const std::string& path, port::Logger* progress) {
-  auto file = files.open(path, port::OpenMode::read);
-  if (!file) return file.error();
-  return load_snapshot(std::move(file).value(), path, HashCheck::skipped, 0, progress);
+  auto file = TRY(files.open(path, port::OpenMode::read));
+  return load_snapshot(std::move(file), path, HashCheck::skipped, 0, progress);
 }
 
 /// The newest valid file *.snap that the database includes. Without one, the members begin with the log.
 StorageResult<SnapFile> newest_snap_file(port::Files& files, LogIndex applied) {
-  const StorageResult<std::vector<std::string>> names = files.list(snap_path);
-  if (!names) return names.error();
-  for (auto name = names.value().rbegin(); name != names.value().rend(); ++name) {
+  const std::vector<std::string> names = TRY(files.list(snap_path));
+  for (auto name = names.rbegin(); name != names.rend(); ++name) {
     if (!name->ends_with(".snap")) continue;
-    const StorageResult<std::string> bytes = storage::read_file(files, storage::path_in(snap_path, *name));
-    if (!bytes) return bytes.error();
-    std::optional<SnapFile> file = decode_snap_file(bytes.value());
+    const std::string bytes = TRY(storage::read_file(files, storage::path_in(snap_path, *name)));
+    std::optional<SnapFile> file = decode_snap_file(bytes);
     if (file && file->index <= applied) return *std::move(file);
   }
   return SnapFile{};
@@ -72,23 +69,19 @@ StorageResult<EtcdMember> read_beside(port::Files& files, Database database) {
     snap = newest_snap_file(files, database.state.applied.index);
     if (!snap) return snap.error();
   }
-  StorageResult<EtcdLog> log =
-      read_etcd_log(files, storage::wal_directory, snap.value().index, database.state.applied.index);
-  if (!log) return log.error();
+  EtcdLog log = TRY(read_etcd_log(files, storage::wal_directory, snap.value().index, database.state.applied.index));
   SnapFile& file = snap.value();
-  for (const raft::Entry& entry : log.value().entries) {
+  for (const raft::Entry& entry : log.entries) {
     if (entry.index <= file.index || entry.type != raft::EntryType::normal) continue;
     if (const std::optional<V2Request> request = v2_request(entry.data.view())) file.v2_keys.apply(*request);
   }
   Members stored = std::exchange(database.state.members, std::move(file.members));
-  return EtcdMember{std::move(database), std::move(log).value(), std::move(stored), file.index,
-                    std::move(file.v2_keys)};
+  return EtcdMember{std::move(database), std::move(log), std::move(stored), file.index, std::move(file.v2_keys)};
 }
 
 StorageResult<EtcdMember> read_member(port::Files& files, const std::string& path, port::Logger* progress) {
-  StorageResult<Database> loaded = load_file(files, path, progress);
-  if (!loaded) return loaded.error();
-  return read_beside(files, std::move(loaded).value());
+  Database loaded = TRY(load_file(files, path, progress));
+  return read_beside(files, std::move(loaded));
 }
 
 StorageStatus check_v2_keys(const EtcdMember& etcd, const ConversionOptions& options, Conversion& conversion) {
@@ -215,10 +208,9 @@ StorageStatus advance(EtcdMember& etcd, LogIndex last, const EtcdSettings& setti
   for (const raft::Entry& entry : etcd.log.entries) {
     if (entry.index <= etcd.members_at || entry.index > last) continue;
     if (entry.type != raft::EntryType::normal) {
-      if (const StorageStatus status = apply_change(etcd, entry); !status) return status;
-    } else if (const auto applied = apply_etcd_entry(state, entry, settings); !applied) {
-      return applied.error();
-    }
+      TRY(apply_change(etcd, entry));
+    } else
+      TRY(apply_etcd_entry(state, entry, settings));
   }
   return Done{};
 }
@@ -237,9 +229,8 @@ StorageResult<std::vector<raft::Entry>> translate_tail(EtcdMember& etcd, LogInde
   for (const raft::Entry& entry : etcd.log.entries) {
     progress.advance(1);
     if (entry.index <= first) continue;
-    StorageResult<Bytes> data = apply_etcd_entry(state, entry, settings);
-    if (!data) return data.error();
-    tail.push_back({entry.term, entry.index, entry.type, std::move(data).value()});
+    Bytes data = TRY(apply_etcd_entry(state, entry, settings));
+    tail.push_back({entry.term, entry.index, entry.type, std::move(data)});
     if (entry.index == etcd.log.hard_state.commit) committed = committed_state(*state.applier, entry.index);
   }
   return tail;
@@ -256,39 +247,31 @@ StorageResult<Conversion> stage_member(port::Files& files, const std::optional<D
                                        const ConversionOptions& options, port::Logger* progress) {
   const EtcdSettings& settings = options.settings;
   Conversion conversion{.has_member = true};
-  const StorageResult<DatabaseSurvey> survey = check_machine(files, options.machine, conversion);
-  if (!survey) return survey.error();
-  StorageResult<EtcdMember> opened = open_member(files, progress);
-  if (!opened) return opened.error();
-  EtcdMember& etcd = opened.value();
-  if (const StorageStatus status = check_v2_keys(etcd, options, conversion); !status) return status.error();
+  const DatabaseSurvey survey = TRY(check_machine(files, options.machine, conversion));
+  EtcdMember etcd = TRY(open_member(files, progress));
+  TRY(check_v2_keys(etcd, options, conversion));
   const Database& database = etcd.database;
   OfflineState& state = etcd.state();
-  const StorageResult<LogIndex> index = checkpoint_index(etcd);
-  if (!index) return index.error();
-  const StorageResult<std::optional<RevertedMember>> reverted = read_reverted(files, etcd.log.metadata);
-  if (!reverted) return reverted.error();
+  const LogIndex index = TRY(checkpoint_index(etcd));
+  const std::optional<RevertedMember> reverted = TRY(read_reverted(files, etcd.log.metadata));
   // etcdutl removes the version. The other members of a restored cluster need the same data.
   const bool is_restored = state.cluster_version.empty() && state.store().current_revision() > Revision(1);
 
-  if (const StorageStatus status = advance(etcd, index.value(), settings); !status) return status.error();
-  if (const StorageStatus status = check_storable(*state.applier); !status) return status.error();
-  set_data_ids(state.members, reverted.value() ? reverted.value()->members : Members(), is_restored);
+  TRY(advance(etcd, index, settings));
+  TRY(check_storable(*state.applier));
+  set_data_ids(state.members, reverted ? reverted->members : Members(), is_restored);
   state.members.restore_provisional();
-  const Term term = index.value() == state.applied.index ? state.applied.term : *etcd.log.term_at(index.value());
-  const raft::Mark mark{index.value(), term, conf_state_of(state.members)};
+  const Term term = index == state.applied.index ? state.applied.term : *etcd.log.term_at(index);
+  const raft::Mark mark{index, term, conf_state_of(state.members)};
   if (mark.conf_state.voters.empty()) return StorageError{"etcd's files name no member", start_etcd_once};
-  const StorageStatus written =
-      !to ? Done{} : write_checkpoint(state, state.members, state.cluster_version, mark, to->engines, progress);
-  if (!written) return written.error();
+  TRY(!to ? Done{} : write_checkpoint(state, state.members, state.cluster_version, mark, to->engines, progress));
   conversion.revision = state.store().current_revision();
 
   CommittedState committed;
-  const StorageResult<std::vector<raft::Entry>> tail = translate_tail(etcd, mark.index, settings, committed, progress);
-  if (!tail) return tail.error();
+  const std::vector<raft::Entry> tail = TRY(translate_tail(etcd, mark.index, settings, committed, progress));
   conversion.etcd_version = release_of(database);
   conversion.checkpoint = mark.index;
-  conversion.entries = tail.value().size();
+  conversion.entries = tail.size();
   conversion.notes.insert(conversion.notes.end(), database.notes.begin(), database.notes.end());
   conversion.metadata = etcd.log.metadata;
   for (const auto& [id, member] : state.members.all()) conversion.members.push_back(member);
@@ -303,31 +286,28 @@ StorageResult<Conversion> stage_member(port::Files& files, const std::optional<D
   raft::HardState hard_state = etcd.log.hard_state;
   hard_state.commit = std::max(hard_state.commit, mark.index);
   // etcd writes the hard state behind the entries, and sends no vote of a term before that is durable.
-  const Term last_term = tail.value().empty() ? term : tail.value().back().term;
+  const Term last_term = tail.empty() ? term : tail.back().term;
   if (hard_state.term < last_term) hard_state = {last_term, MemberId(), hard_state.commit};
-  storage::Identity identity = reverted.value() ? reverted.value()->identity : storage::Identity{to->data_id, {}};
+  storage::Identity identity = reverted ? reverted->identity : storage::Identity{to->data_id, {}};
   identity.incarnation = identity.incarnation.converted();
 
   FileSwap& swap = to->swap;
-  StorageStatus staged = swap.stage_log(etcd.log.metadata, mark, tail.value(), hard_state);
+  StorageStatus staged = swap.stage_log(etcd.log.metadata, mark, tail, hard_state);
   if (staged) staged = swap.stage_guard(conversion.etcd_version);
   if (staged) staged = swap.stage_file(storage::identity_path, storage::encode_identity(identity));
   if (!staged) return staged.error();
   // The first check had only an estimate.
-  if (const auto room = check_disk(files, survey.value(), options.machine, true); !room) return room.error();
+  TRY(check_disk(files, survey, options.machine, true));
   return conversion;
 }
 
 /// etcd makes its database before it asks the other members, so a failed first start leaves an empty one.
 StorageStatus check_never_begun(port::Files& files, bool may_know_members = false) {
   if (!files.exists(storage::etcd_database)) return Done{};
-  const auto file = files.open(storage::etcd_database, port::OpenMode::read);
-  if (!file) return file.error();
-  auto reader = BoltReader::open(*file.value(), std::string(storage::etcd_database), nullptr);
-  if (!reader) return reader.error();
-  const StorageResult<Database> database = load_database(std::move(reader).value(), 0, {.has_disk = true});
-  if (!database) return database.error();
-  const OfflineState& found = database.value().state;
+  const auto file = TRY(files.open(storage::etcd_database, port::OpenMode::read));
+  auto reader = TRY(BoltReader::open(*file, std::string(storage::etcd_database), nullptr));
+  const Database database = TRY(load_database(std::move(reader), 0, {.has_disk = true}));
+  const OfflineState& found = database.state;
   const bool has_keys = found.store().current_revision() > Revision(1);
   if (found.empty() && !has_keys && found.members.all().empty()) return Done{};
   if (may_know_members && !has_keys && found.applied.index == LogIndex()) return Done{};
@@ -344,26 +324,22 @@ bool belongs_to_etcd(port::Files& files) { return has_snap_directory(files) && !
 StorageResult<Conversion> convert(port::Files& files, port::Engines& engines, DataId data_id,
                                   const ConversionOptions& options, port::Logger* progress) {
   FileSwap swap(files, "etcd");
-  StorageResult<Conversion> staged = stage_conversion(files, engines, swap, data_id, options, progress);
-  if (!staged) return staged;
-  return commit_conversion(swap, std::move(staged).value());
+  Conversion staged = TRY(stage_conversion(files, engines, swap, data_id, options, progress));
+  return commit_conversion(swap, std::move(staged));
 }
 
 StorageResult<Conversion> stage_conversion(port::Files& files, port::Engines& engines, FileSwap& swap, DataId data_id,
                                            const ConversionOptions& options, port::Logger* progress) {
-  const StorageResult<bool> has_log = storage::holds_member(files);
-  if (!has_log) return has_log.error();
+  const bool has_log = TRY(storage::holds_member(files));
   // An interrupted conversion may have left a checkpoint.
-  if (const StorageStatus status = storage::clear_directory(files, storage::engine_directory); !status)
-    return status.error();
+  TRY(storage::clear_directory(files, storage::engine_directory));
   StorageResult<Conversion> conversion = Conversion{};
-  if (has_log.value()) {
-    if (const StorageStatus status = swap.put_log_aside(); !status) return status.error();
+  if (has_log) {
+    TRY(swap.put_log_aside());
     if (!has_never_joined(files))
       conversion = stage_member(files, Destination{engines, swap, data_id}, options, progress);
-  } else if (const StorageStatus status = check_never_begun(files); !status) {
-    return status.error();
-  }
+  } else
+    TRY(check_never_begun(files));
   if (!conversion) return abandon_conversion(swap, conversion.error());
   return conversion;
 }
@@ -383,22 +359,19 @@ StorageError abandon_conversion(FileSwap& swap, const StorageError& reason) {
 }
 
 StorageResult<Conversion> try_conversion(port::Files& files, const ConversionOptions& options, bool is_etcd_running) {
-  const StorageResult<bool> has_log = storage::holds_member(files);
-  if (!has_log) return has_log.error();
-  if (!has_log.value()) {
-    if (const StorageStatus status = is_etcd_running ? lacks_log() : check_never_begun(files); !status)
-      return status.error();
+  const bool has_log = TRY(storage::holds_member(files));
+  if (!has_log) {
+    TRY(is_etcd_running ? lacks_log() : check_never_begun(files));
     return Conversion{};
   }
   if (!is_etcd_running && has_never_joined(files)) return Conversion{};
   if (!is_etcd_running) return stage_member(files, std::nullopt, options, nullptr);
   Conversion conversion{.has_member = true, .is_etcd_running = true};
-  const StorageResult<DatabaseSurvey> survey = check_machine(files, options.machine, conversion);
-  if (!survey) return survey.error();
+  const DatabaseSurvey survey = TRY(check_machine(files, options.machine, conversion));
   const auto read = [&] {
     Database surveyed;
-    surveyed.state.applied.index = survey.value().applied;
-    surveyed.state.cluster_version = survey.value().cluster_version;
+    surveyed.state.applied.index = survey.applied;
+    surveyed.state.cluster_version = survey.cluster_version;
     return read_beside(files, std::move(surveyed));
   };
   // A log that is being written can look damaged for a moment, and etcd removes old files.
@@ -406,18 +379,17 @@ StorageResult<Conversion> try_conversion(port::Files& files, const ConversionOpt
   StorageResult<EtcdMember> etcd = read();
   for (int attempt = 1; !etcd && attempt < attempts_max; ++attempt) etcd = read();
   if (!etcd) return etcd.error();
-  if (const StorageStatus status = check_v2_keys(etcd.value(), options, conversion); !status) return status.error();
-  if (const auto reverted = read_reverted(files, etcd.value().log.metadata); !reverted) return reverted.error();
+  TRY(check_v2_keys(etcd.value(), options, conversion));
+  TRY(read_reverted(files, etcd.value().log.metadata));
   conversion.metadata = etcd.value().log.metadata;
   return conversion;
 }
 
 StorageStatus check_log_is_ours(port::Files& files) {
   if (!has_snap_directory(files)) return Done{};
-  const StorageResult<bool> has_log = storage::holds_member(files);
-  if (!has_log) return has_log.error();
+  const bool has_log = TRY(storage::holds_member(files));
   // Recovery explains a missing log.
-  if (!has_log.value()) return Done{};
+  if (!has_log) return Done{};
   const StorageResult<EtcdLog> log = read_etcd_log(files, storage::wal_directory, LogIndex(), LogIndex());
   if (!log) return log.error().prefixed("etcd was started on this data directory, and ");
   const std::vector<raft::Entry>& entries = log.value().entries;

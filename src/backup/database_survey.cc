@@ -125,15 +125,14 @@ StorageStatus add_slice(port::File& file, SurveyTally& tally) {
 }  // namespace
 
 StorageResult<DatabaseSurvey> survey_database(port::Files& files, const MachineLimits& machine) {
-  const auto file = files.open(storage::etcd_database, port::OpenMode::read);
-  if (!file) return file.error();
+  const auto file = TRY(files.open(storage::etcd_database, port::OpenMode::read));
   SurveyTally tally(machine);
   // The compaction must be known before the keys, and the applied index after them.
   for (const char* bucket : {buckets::meta, buckets::key, buckets::lease, buckets::auth, buckets::users, buckets::roles,
                              buckets::members, buckets::cluster, buckets::meta}) {
     tally.begin_bucket(bucket);
     do {
-      if (const StorageStatus status = add_slice(*file.value(), tally); !status) return status.error();
+      TRY(add_slice(*file, tally));
     } while (!tally.wants_more());
   }
   return tally.survey();
@@ -162,11 +161,10 @@ StorageResult<std::string> check_disk(port::Files& files, const DatabaseSurvey& 
   if (machine.has_log_disk) needs = {{"member", data_bytes}, {storage::wal_directory, log_bytes}};
   std::string figures;
   for (const auto& [directory, bytes] : needs) {
-    const StorageResult<std::uint64_t> free = files.free_bytes(directory);
-    if (!free) return free.error();
+    const std::uint64_t free = TRY(files.free_bytes(directory));
     figures += (figures.empty() ? "the member needs " : "; its log needs ") + mebibytes(bytes) +
-               " of disk space, and " + mebibytes(free.value()) + " are free";
-    if (free.value() < bytes) return StorageError{figures, "make room, or compact and defragment etcd"};
+               " of disk space, and " + mebibytes(free) + " are free";
+    if (free < bytes) return StorageError{figures, "make room, or compact and defragment etcd"};
   }
   return figures;
 }

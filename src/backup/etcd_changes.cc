@@ -56,8 +56,7 @@ std::optional<mvcc::RevisionPair> FileChanges::survey(const ChangeDecoder::Chang
 }
 
 StorageStatus FileChanges::append_to(RecordAppender& records, port::Logger* progress) const {
-  port::StorageResult<BoltReader> reader = BoltReader::open(file_, name_, nullptr);
-  if (!reader) return reader.error();
+  BoltReader reader = TRY(BoltReader::open(file_, name_, nullptr));
   const StorageError changed{name_ + " has changed while it was read"};
   storage::ProgressMeter meter(progress, RecordAppender::work, count_);
   ChangeDecoder decoder(compacted_);
@@ -71,7 +70,7 @@ StorageStatus FileChanges::append_to(RecordAppender& records, port::Logger* prog
     if (!survivors_.contains(change->fields.mod)) return Done{};
     return records.add(change->fields.mod, change->fields.tombstone, change->message);
   });
-  if (const StorageStatus status = reader.value().read(buckets::key, append); !status) return status;
+  TRY(reader.read(buckets::key, append));
   return hash == hash_ ? StorageStatus(Done{}) : changed;
 }
 

@@ -191,7 +191,7 @@ StorageResult<Database> read_database(BoltReader reader, std::optional<std::uint
     });
     if (const StorageStatus status = reader.read(bucket.name, take); !status) return reader.conclude(status).error();
   }
-  if (const StorageStatus status = reader.conclude(Done{}); !status) return status.error();
+  TRY(reader.conclude(Done{}));
   database.bump = bump.value_or(offline_bump(loader.revision()));
   if (const std::uint64_t most = bump_max(loader.revision()); database.bump > most)
     return StorageError{"--bump-revision can be at most " + std::to_string(most)};
@@ -202,9 +202,8 @@ StorageResult<Database> read_database(BoltReader reader, std::optional<std::uint
 
 StorageResult<Database> read_snapshot(std::unique_ptr<port::File> file, const std::string& name, HashCheck check,
                                       port::Logger* progress, const auto& read) {
-  StorageResult<BoltReader> reader = open_snapshot(*file, name, check, progress);
-  if (!reader) return reader.error();
-  StorageResult<Database> database = read(std::move(reader).value());
+  BoltReader reader = TRY(open_snapshot(*file, name, check, progress));
+  StorageResult<Database> database = read(std::move(reader));
   if (database) database.value().state.file = std::move(file);
   return database;
 }

@@ -221,9 +221,7 @@ port::StorageResult<std::optional<std::string>> apply_undisputed(OfflineState& s
   const std::optional<kv::Command> command = kv::decode_command(data);
   ASSERT(command.has_value());
   const bool is_disputed = is_permission_disputed(*state.applier, *command);
-  const port::StorageResult<kv::Applied> result = state.apply(data);
-  if (!result) return result.error();
-  const kv::Applied& applied = result.value();
+  const kv::Applied applied = TRY(state.apply(data));
   if (applied.is_raise) return Dispute("it raises the revision");
   if (is_disputed) return Dispute("releases of etcd disagree about whether its caller has the permission");
   return applied.reply ? std::nullopt : dispute_of_failure(*command, applied.reply.error());

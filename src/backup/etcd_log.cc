@@ -127,12 +127,11 @@ StorageError lacks_entries(LogIndex after) {
 
 StorageResult<Bytes> apply_etcd_entry(OfflineState& state, const raft::Entry& entry, const EtcdSettings& settings) {
   std::optional<Bytes> data = from_etcd(entry, settings);
-  const StorageResult<std::optional<std::string>> dispute =
-      data ? apply_undisputed(state, data->view())
-           : std::optional<std::string>("it is not a request of etcd 3.4 to 3.7");
-  if (!dispute) return dispute.error();
-  if (!dispute.value()) return *std::move(data);
-  return StorageError{"entry " + std::to_string(entry.index.value()) + " cannot be applied (" + *dispute.value() + ")",
+  const std::optional<std::string> dispute =
+      TRY(data ? apply_undisputed(state, data->view())
+               : std::optional<std::string>("it is not a request of etcd 3.4 to 3.7"));
+  if (!dispute) return *std::move(data);
+  return StorageError{"entry " + std::to_string(entry.index.value()) + " cannot be applied (" + *dispute + ")",
                       "A clean stop of etcd applies it: start etcd, write a key, and stop it with SIGTERM",
                       StorageError::Kind::other, '.'};
 }
@@ -140,9 +139,7 @@ StorageResult<Bytes> apply_etcd_entry(OfflineState& state, const raft::Entry& en
 StorageResult<LogEnd> apply_etcd_log(port::Files& log, Database& database, const EtcdSettings& settings,
                                      port::Logger* sink) {
   const LogIndex last = database.state.applied.index;
-  const StorageResult<EtcdLog> read = read_etcd_log(log, "", last, last);
-  if (!read) return read.error();
-  const EtcdLog& tail = read.value();
+  const EtcdLog tail = TRY(read_etcd_log(log, "", last, last));
   if (!tail.continues(last)) return lacks_entries(last);
   const std::uint64_t lacking = std::max(tail.end().index, last).value() - last.value();
   storage::ProgressMeter progress(sink, "applying the log", lacking);
@@ -150,8 +147,7 @@ StorageResult<LogEnd> apply_etcd_log(port::Files& log, Database& database, const
     if (entry.index <= last) continue;
     progress.advance(1);
     if (entry.type != raft::EntryType::normal) continue;
-    const auto applied = apply_etcd_entry(database.state, entry, settings);
-    if (!applied) return applied.error();
+    TRY(apply_etcd_entry(database.state, entry, settings));
   }
   std::vector<std::string>& notes = database.notes;
   notes.push_back("Entries of the log that the database lacked: " + std::to_string(lacking) + ".");

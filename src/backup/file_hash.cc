@@ -10,7 +10,7 @@ using port::StorageStatus;
 
 StorageStatus FileHash::follow(std::uint64_t offset, BytesView found) {
   if (offset < hashed_ || offset + found.size() > bytes_) return Done{};
-  if (const StorageStatus status = read_until(offset); !status) return status;
+  TRY(read_until(offset));
   hash_.add(found);
   hashed_ += found.size();
   return Done{};
@@ -20,9 +20,8 @@ StorageStatus FileHash::read_until(std::uint64_t end) {
   constexpr std::uint64_t read_at_once_bytes = 1 << 18;
   while (hashed_ < end) {
     buffer_.resize(std::min(read_at_once_bytes, end - hashed_));
-    const StorageResult<std::size_t> got = file_.read_at(hashed_, buffer_);
-    if (!got) return got.error();
-    hash_.add({buffer_.data(), got.value()});
+    const std::size_t got = TRY(file_.read_at(hashed_, buffer_));
+    hash_.add({buffer_.data(), got});
     hashed_ += buffer_.size();
     if (hashed_ < end) progress_.advance(hashed_ - std::exchange(shown_, hashed_));
   }
@@ -30,16 +29,15 @@ StorageStatus FileHash::read_until(std::uint64_t end) {
 }
 
 StorageResult<std::string> FileHash::finish() {
-  if (const StorageStatus status = read_until(bytes_); !status) return status.error();
+  TRY(read_until(bytes_));
   return hash_.finish();
 }
 
 StorageResult<bool> FileHash::matches() {
-  const StorageResult<std::string> hash = finish();
-  if (!hash) return hash.error();
+  const std::string hash = TRY(finish());
   std::string stored(Sha256::digest_bytes, '\0');
-  if (const StorageResult<std::size_t> got = file_.read_at(bytes_, stored); !got) return got.error();
-  return stored == hash.value();
+  TRY(file_.read_at(bytes_, stored));
+  return stored == hash;
 }
 
 }  // namespace metastore::backup

@@ -61,7 +61,7 @@ StorageStatus rename_all(port::Files& files, const Renames& renames) {
       const StorageStatus status = files.rename(from, to);
       if (!status) return files.exists(from) ? undo(files, done, status.error()) : status.error();
     }
-    if (const StorageStatus status = files.sync_directory(storage::directory_of(to)); !status) return status;
+    TRY(files.sync_directory(storage::directory_of(to)));
     done.emplace_back(from, to);
   }
   return remove_journal(files);
@@ -76,11 +76,10 @@ void FileSwap::put_aside(std::string_view path) {
 }
 
 StorageStatus FileSwap::put_log_aside() {
-  const StorageResult<std::vector<std::string>> names = files_.list(storage::wal_directory);
-  if (!names) return names.error();
+  const std::vector<std::string> names = TRY(files_.list(storage::wal_directory));
   // Segments, the next one, etcd's copy of one that it has repaired, and the links of the flight recorder.
   constexpr std::string_view suffixes[] = {".wal", ".tmp", ".broken", ".trace"};
-  for (const std::string& name : names.value()) {
+  for (const std::string& name : names) {
     const bool is_of_log = std::ranges::any_of(suffixes, [&](std::string_view end) { return name.ends_with(end); });
     if (is_of_log && name.find_first_of("\t\n") == std::string::npos) {
       aside_.push_back(storage::path_in(storage::wal_directory, name));
@@ -122,10 +121,9 @@ StorageResult<std::string> FileSwap::commit() {
   for (const std::string_view directory : {storage::directory_of(snap_path), storage::wal_directory}) {
     if (!files_.exists(directory)) continue;
     // This also makes the names of the staged files durable.
-    if (const StorageStatus status = files_.sync_directory(directory); !status) return status.error();
-    const StorageResult<std::vector<std::string>> listed = files_.list(directory);
-    if (!listed) return listed.error();
-    names.insert(names.end(), listed.value().begin(), listed.value().end());
+    TRY(files_.sync_directory(directory));
+    const std::vector<std::string> listed = TRY(files_.list(directory));
+    names.insert(names.end(), listed.begin(), listed.end());
   }
   std::string suffix;
   const auto is_taken = [&suffix](const std::string& name) { return name.ends_with(suffix); };
@@ -136,9 +134,8 @@ StorageResult<std::string> FileSwap::commit() {
   std::string journal(journal_head);
   for (const std::string& path : aside_) journal.append(path).append("\t").append(path).append(suffix).append("\n");
   for (const Staged& file : staged_) journal.append(file.from).append("\t").append(file.to).append("\n");
-  if (const StorageStatus status = storage::write_atomically(files_, journal_path, journal); !status)
-    return status.error();
-  if (const StorageStatus status = finish_swap(files_); !status) return status.error();
+  TRY(storage::write_atomically(files_, journal_path, journal));
+  TRY(finish_swap(files_));
   return suffix;
 }
 
@@ -181,22 +178,20 @@ StorageResult<std::string> place_guard(port::Files& files) {
   if (has_snap_directory(files)) {
     FileSwap swap(files, "etcd");
     swap.put_aside(snap_path);
-    if (const StorageStatus status = swap.stage_guard(""); !status) return status.error();
+    TRY(swap.stage_guard(""));
     return swap.commit();
   }
   if (files.exists(snap_path)) return std::string();
-  if (const StorageStatus status = storage::write_atomically(files, snap_path, guard_text); !status)
-    return status.error();
+  TRY(storage::write_atomically(files, snap_path, guard_text));
   return std::string();
 }
 
 StorageResult<std::string> converted_from(port::Files& files) {
   if (!files.exists(snap_path) || has_snap_directory(files)) return std::string();
-  const StorageResult<std::string> guard = storage::read_file(files, snap_path);
-  if (!guard) return guard.error();
-  const std::size_t line = guard.value().find(guard_origin);
+  const std::string guard = TRY(storage::read_file(files, snap_path));
+  const std::size_t line = guard.find(guard_origin);
   if (line == std::string::npos) return std::string();
-  const std::string rest = guard.value().substr(line + guard_origin.size());
+  const std::string rest = guard.substr(line + guard_origin.size());
   return rest.substr(0, rest.find('\n'));
 }
 

@@ -22,9 +22,8 @@ inline port::StorageResult<Database> load_bytes(BytesView bytes, HashCheck check
   storage::MemoryFiles files;
   files.contents.emplace("file", bytes);
   const auto file = files.open("file", port::OpenMode::read);
-  auto reader = open_snapshot(*file.value(), "file", check, nullptr);
-  if (!reader) return reader.error();
-  return load_database(std::move(reader).value(), bump, {});
+  auto reader = TRY(open_snapshot(*file.value(), "file", check, nullptr));
+  return load_database(std::move(reader), bump, {});
 }
 
 struct MemoryDisk {
@@ -39,12 +38,10 @@ struct MemoryDisk {
     storage::MemoryFiles source;
     std::string& file = source.contents["file"] = bytes;
     const auto database =
-        survey_snapshot(source.open("file", port::OpenMode::read).value(), "file", check, bump, nullptr);
-    if (!database) return database.error();
+        TRY(survey_snapshot(source.open("file", port::OpenMode::read).value(), "file", check, bump, nullptr));
     if (meanwhile != nullptr) meanwhile(file);
-    const port::StorageStatus status = restore(database.value().state, database.value().changes.get());
-    if (!status) return status.error();
-    return database.value().live_keys();
+    TRY(restore(database.state, database.changes.get()));
+    return database.live_keys();
   }
 
   std::string snapshot(std::size_t slice_bytes) {

@@ -19,9 +19,8 @@ port::StorageStatus lend_missing(std::span<const mvcc::Record> records, OfflineS
   std::string buffer;
   for (const mvcc::Record record : records) {
     if (!record.is_missing()) continue;
-    const port::StorageResult<BytesView> message = state.message_of(record, buffer);
-    if (!message) return message.error();
-    state.applier->store().values().lend(record, Bytes::copy_of(message.value()));
+    const BytesView message = TRY(state.message_of(record, buffer));
+    state.applier->store().values().lend(record, Bytes::copy_of(message));
     lent.push_back(record.revision());
   }
   return Done{};
@@ -33,9 +32,7 @@ port::StorageResult<BytesView> OfflineState::message_of(mvcc::Record record, std
   if (!record.is_missing()) return record.encoded();
   buffer.resize(record.size());
   port::RecordRead read{{record.revision(), record.digest()}, buffer.data()};
-  if (const auto status = storage::fetch_checked(*values, {&read, 1}, port::RecordSource::Lane::bulk); !status) {
-    return status.error();
-  }
+  TRY(storage::fetch_checked(*values, {&read, 1}, port::RecordSource::Lane::bulk));
   if (read.is_found) return BytesView(buffer);
   return port::StorageError{values->name() + " has lost a record of revision " +
                             std::to_string(record.mod_revision().value())};
@@ -47,7 +44,7 @@ port::StorageResult<kv::Applied> OfflineState::apply(BytesView command) {
     auto result = applier->apply_some(command, {}, Instant(), work_bytes);
     for (const mvcc::RevisionPair one : std::exchange(lent, {})) applier->store().values().take_back(one);
     if (!result) {
-      if (const auto status = lend_missing(applier->needed(), *this, lent); !status) return status.error();
+      TRY(lend_missing(applier->needed(), *this, lent));
       continue;
     }
     if (result->member_attributes) members.publish(*result->member_attributes);
@@ -66,7 +63,7 @@ port::StorageResult<mvcc::HashOfKeys> OfflineState::hash_keys(Revision revision)
     const bool is_finished = scan.go_on(store(), slice_bytes);
     for (const mvcc::RevisionPair one : std::exchange(lent, {})) applier->store().values().take_back(one);
     if (is_finished) return scan.result();
-    if (const auto status = lend_missing(scan.due(), *this, lent); !status) return status.error();
+    TRY(lend_missing(scan.due(), *this, lent));
   }
 }
 
@@ -85,13 +82,12 @@ port::StorageStatus FileValues::flush() {
 }
 
 port::StorageStatus FileValues::fetch(std::span<port::RecordRead> reads, Lane) {
-  if (const port::StorageStatus status = flush(); !status) return status;
+  TRY(flush());
   for (port::RecordRead& read : reads) {
     const auto found =
         std::ranges::lower_bound(offsets_, read.record.revision, {}, &decltype(offsets_)::value_type::first);
-    const auto got = file_.read_at(found->second, {read.message, read.record.digest.size});
-    if (!got) return got.error();
-    read.is_found = got.value() == read.record.digest.size;
+    const auto got = TRY(file_.read_at(found->second, {read.message, read.record.digest.size}));
+    read.is_found = got == read.record.digest.size;
   }
   return Done{};
 }

@@ -26,10 +26,8 @@ StorageStatus append_store(const OfflineState& state, RecordAppender& appender, 
   storage::ProgressMeter progress(sink, RecordAppender::work, records.size());
   std::string buffer;
   for (const auto& [revision, record] : records) {
-    const StorageResult<BytesView> message = state.message_of(record, buffer);
-    if (!message) return message.error();
-    if (const StorageStatus status = appender.add(revision, record.tombstone(), message.value()); !status)
-      return status;
+    const BytesView message = TRY(state.message_of(record, buffer));
+    TRY(appender.add(revision, record.tombstone(), message));
     progress.advance(1);
   }
   return Done{};
@@ -45,10 +43,10 @@ StorageStatus check_storable(BytesView account_name) {
 
 StorageStatus check_storable(const kv::Applier& state) {
   for (const auto& [name, user] : state.accounts().users()) {
-    if (const StorageStatus status = check_storable(name); !status) return status;
+    TRY(check_storable(name));
   }
   for (const auto& [name, role] : state.accounts().roles()) {
-    if (const StorageStatus status = check_storable(name); !status) return status;
+    TRY(check_storable(name));
   }
   return Done{};
 }
@@ -56,24 +54,23 @@ StorageStatus check_storable(const kv::Applier& state) {
 StorageStatus write_checkpoint(const OfflineState& state, const Members& members, std::string_view cluster_version,
                                const raft::Mark& mark, port::Engines& engines, port::Logger* progress,
                                const FileChanges* changes) {
-  const StorageResult<std::unique_ptr<port::Engine>> engine = engines.open();
-  if (!engine) return engine.error();
-  RecordAppender records(*engine.value());
+  const std::unique_ptr<port::Engine> engine = TRY(engines.open());
+  RecordAppender records(*engine);
   StorageStatus appended =
       changes != nullptr ? changes->append_to(records, progress) : append_store(state, records, progress);
   if (appended) appended = records.flush();
-  if (!appended) return appended;
+  TRY(appended);
   RowWriter applied;
   put_applied(applied, mark);
   for (const Bytes& rows : {small_tables(*state.applier, members, cluster_version), applied.take()}) {
-    if (const StorageStatus status = engine.value()->write({mark.index, rows}); !status) return status;
+    TRY(engine->write({mark.index, rows}));
   }
   return Done{};
 }
 
 StorageStatus restore(const OfflineState& state, const RestoredMember& member, port::Files& files,
                       port::Engines& engines, port::Logger* progress, const FileChanges* changes) {
-  if (const StorageStatus status = check_storable(*state.applier); !status) return status;
+  TRY(check_storable(*state.applier));
   Members members;
   for (const Member& one : member.members) members.restore(one);
   // A member that starts empty with the same flags has one entry for each member. The mark lies behind these, so that
@@ -81,13 +78,10 @@ StorageStatus restore(const OfflineState& state, const RestoredMember& member, p
   raft::Mark mark{LogIndex(member.members.size() + 1), Term(1), {}};
   for (const auto& [id, one] : members.all()) mark.conf_state.voters.push_back(id);
 
-  if (const StorageStatus status = storage::make_member_directories(files); !status) return status;
-  if (const StorageStatus status = storage::write_identity(files, {member.data_id, Incarnation().next()}); !status)
-    return status;
-  if (const StorageStatus status = write_checkpoint(state, members, "", mark, engines, progress, changes); !status)
-    return status;
-  if (const StorageStatus status = member.asks_for_raise ? storage::mark(files, storage::raise_path) : Done{}; !status)
-    return status;
+  TRY(storage::make_member_directories(files));
+  TRY(storage::write_identity(files, {member.data_id, Incarnation().next()}));
+  TRY(write_checkpoint(state, members, "", mark, engines, progress, changes));
+  TRY(member.asks_for_raise ? storage::mark(files, storage::raise_path) : Done{});
 
   raft::LogWrite first;
   first.hard_state = raft::HardState{mark.term, MemberId(), mark.index};

@@ -16,7 +16,7 @@ port::StorageResult<bool> RetainedRows::read_some(port::Engine& engine, std::siz
   bytes_left_ = std::max<std::size_t>(bytes, 1);
   values_ = is_surveying_ ? Values::unread : values;
   wants_more_ = true;
-  if (const port::StorageStatus status = engine.read(Table::records, *this); !status) return status.error();
+  TRY(engine.read(Table::records, *this));
   if (!next_key_.empty()) return false;
   survivors_.forget_keys();
   return !std::exchange(is_surveying_, false);

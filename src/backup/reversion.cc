@@ -28,7 +28,7 @@ StorageStatus apply_entry(StoppedMember& member, const raft::Entry& entry) {
   OfflineState& state = member.state;
   if (entry.type == raft::EntryType::normal) {
     // The entry's effect is final here, so a dispute does not matter.
-    if (const auto applied = apply_undisputed(state, entry.data.view()); !applied) return applied.error();
+    TRY(apply_undisputed(state, entry.data.view()));
   } else {
     state.members.apply_conf_change(entry);
   }
@@ -62,11 +62,10 @@ StorageStatus write_snap_directory(port::Files& files, const std::string& direct
   if (etcd_version != "3.5") more[buckets::meta][etcd_keys::storage_version] = version;
   more[buckets::cluster][etcd_keys::cluster_version] = version;
 
-  if (const StorageStatus status = files.create_directory(directory); !status) return status;
-  const auto database = files.open(storage::path_in(directory, "db"), port::OpenMode::create);
-  if (!database) return database.error();
-  if (const StorageStatus status = write_database(state, more, *database.value(), progress); !status) return status;
-  if (const StorageStatus status = database.value()->sync(); !status) return status;
+  TRY(files.create_directory(directory));
+  const auto database = TRY(files.open(storage::path_in(directory, "db"), port::OpenMode::create));
+  TRY(write_database(state, more, *database, progress));
+  TRY(database->sync());
   const StorageStatus status = storage::write_file(files, storage::path_in(directory, snap_file_name(state.applied)),
                                                    encode_snap_file(state.applied, state.members, version).view());
   return status ? files.sync_directory(directory) : status;
@@ -75,13 +74,13 @@ StorageStatus write_snap_directory(port::Files& files, const std::string& direct
 /// The entries are applied too, but only to find disputed ones.
 StorageStatus translate_for_etcd(StoppedMember& member) {
   for (raft::Entry& entry : member.tail) {
-    const auto dispute = entry.type == raft::EntryType::normal ? apply_undisputed(member.state, entry.data.view())
-                                                               : std::optional<std::string>("it changes the members");
-    if (!dispute) return dispute.error();
-    if (dispute.value()) {
+    const auto dispute =
+        TRY(entry.type == raft::EntryType::normal ? apply_undisputed(member.state, entry.data.view())
+                                                  : std::optional<std::string>("it changes the members"));
+    if (dispute) {
       return StorageError{
           "entry " + std::to_string(entry.index.value()) + " is not applied yet, and cannot be left to etcd (" +
-              *dispute.value() + ")",
+              *dispute + ")",
           "Run this member until it has a leader, and stop it with SIGTERM. If the majority has "
           "gone back to etcd already, remove the member there and add it again on a new, empty directory",
           StorageError::Kind::too_early, '.'};
@@ -98,12 +97,10 @@ StorageStatus check_room_for_etcd(port::Files& files) {
   constexpr std::uint64_t growth_bytes = 16 << 20;
   for (const auto& [directory, bytes] :
        {std::pair(storage::wal_directory, segment_bytes + growth_bytes), {"member", growth_bytes}}) {
-    const StorageResult<std::uint64_t> free = files.free_bytes(directory);
-    if (!free) return free.error();
-    if (free.value() >= bytes) continue;
-    return StorageError{
-        "etcd would lack " + mebibytes(bytes - free.value()) + " of disk space for " + std::string(directory),
-        "make room, for example by moving away the files *.etcd-N that a conversion has kept"};
+    const std::uint64_t free = TRY(files.free_bytes(directory));
+    if (free >= bytes) continue;
+    return StorageError{"etcd would lack " + mebibytes(bytes - free) + " of disk space for " + std::string(directory),
+                        "make room, for example by moving away the files *.etcd-N that a conversion has kept"};
   }
   return Done{};
 }
@@ -111,9 +108,8 @@ StorageStatus check_room_for_etcd(port::Files& files) {
 }  // namespace
 
 StorageResult<StoppedMember> read_stopped_member(port::Files& files, port::Engines& engines, port::Logger* sink) {
-  StorageResult<storage::Inspection> inspected = storage::inspect(files, engines);
-  if (!inspected) return inspected.error();
-  auto& [identity, metadata, recovered, engine] = inspected.value();
+  storage::Inspection inspected = TRY(storage::inspect(files, engines));
+  auto& [identity, metadata, recovered, engine] = inspected;
   StoppedMember member{identity,
                        metadata,
                        recovered.log.hard_state,
@@ -127,9 +123,8 @@ StorageResult<StoppedMember> read_stopped_member(port::Files& files, port::Engin
     if (entry.index <= state.applied.index) continue;
     if (entry.index > member.hard_state.commit) {
       member.tail.push_back(std::move(entry));
-    } else if (const StorageStatus status = apply_entry(member, entry); !status) {
-      return status.error();
-    }
+    } else
+      TRY(apply_entry(member, entry));
   }
   if (state.empty())
     return StorageError{"the member has no entry of its cluster yet", {}, StorageError::Kind::too_early};
@@ -138,7 +133,7 @@ StorageResult<StoppedMember> read_stopped_member(port::Files& files, port::Engin
 
 StorageStatus apply_tail(StoppedMember& member) {
   for (const raft::Entry& entry : std::exchange(member.tail, {})) {
-    if (const StorageStatus status = apply_entry(member, entry); !status) return status;
+    TRY(apply_entry(member, entry));
   }
   return Done{};
 }
@@ -174,10 +169,9 @@ StorageResult<std::string> revert(port::Files& files, StoppedMember member, std:
 
 StorageResult<std::optional<RevertedMember>> read_reverted(port::Files& files, const storage::Metadata& metadata) {
   if (!files.exists(reverted_path)) return std::optional<RevertedMember>();
-  const StorageResult<std::string> bytes = storage::read_file(files, reverted_path);
-  if (!bytes) return bytes.error();
-  const BytesView crc = BytesView(bytes.value()).substr(0, 8);
-  const BytesView body = BytesView(bytes.value()).substr(crc.size());
+  const std::string bytes = TRY(storage::read_file(files, reverted_path));
+  const BytesView crc = BytesView(bytes).substr(0, 8);
+  const BytesView body = BytesView(bytes).substr(crc.size());
   Decoder in(body);
   const storage::Metadata written{in.tagged<MemberId>(), in.tagged<ClusterId>()};
   RevertedMember member{{in.tagged<DataId>(), in.tagged<Incarnation>()}, {}};

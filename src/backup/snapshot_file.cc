@@ -43,25 +43,22 @@ StorageResult<BoltReader> open_snapshot(port::File& file, const std::string& nam
   if (!reader.value().has(buckets::key) || !reader.value().has(buckets::meta)) {
     return StorageError{name + " is not a snapshot: it is a bbolt file without etcd's buckets"};
   }
-  const StorageResult<std::uint64_t> size = file.size();
-  if (!size) return size.error();
-  const std::uint64_t behind = size.value() % page_unit_bytes;
+  const std::uint64_t size = TRY(file.size());
+  const std::uint64_t behind = size % page_unit_bytes;
   if (check == HashCheck::skipped || (check == HashCheck::if_present && behind == 0)) return reader;
   if (behind != Sha256::digest_bytes) {
     return StorageError{name + " does not end with a hash: it is cut short, or it was copied from a data directory " +
                         "and needs --skip-hash-check"};
   }
-  reader.value().expect_hash(size.value() - behind, progress);
+  reader.value().expect_hash(size - behind, progress);
   return reader;
 }
 
 StorageStatus append_hash(port::File& file, port::Logger* progress) {
-  const StorageResult<std::uint64_t> size = file.size();
-  if (!size) return size.error();
-  const StorageResult<std::string> hash = FileHash(file, size.value(), progress).finish();
-  if (!hash) return hash.error();
-  const BytesView part = hash.value();
-  return file.write_at(size.value(), {&part, 1});
+  const std::uint64_t size = TRY(file.size());
+  const std::string hash = TRY(FileHash(file, size, progress).finish());
+  const BytesView part = hash;
+  return file.write_at(size, {&part, 1});
 }
 
 StorageResult<SnapshotStatus> status_of(BoltReader reader) {
@@ -93,7 +90,7 @@ StorageResult<SnapshotStatus> status_of(BoltReader reader) {
     });
     if (const StorageStatus read = reader.read(bucket, count); !read) return reader.conclude(read).error();
   }
-  if (const StorageStatus read = reader.conclude(Done{}); !read) return read.error();
+  TRY(reader.conclude(Done{}));
   status.keys = keys.live_keys();
   status.size_bytes = reader.size_bytes();
   return status;

@@ -116,19 +116,18 @@ StorageStatus write_rows(const OfflineState& state, const Buckets& more, bool is
   const Revision bump = state.applier->store().bump_revision();
   Revision last;
   for (const auto& [revision, record] : records) {
-    const StorageResult<BytesView> message = state.message_of(record, buffer);
-    if (!message) return message.error();
+    const BytesView message = TRY(state.message_of(record, buffer));
     add_bump(writer, bump, std::exchange(last, revision.main), revision.main);
-    add_change(writer, revision, record.tombstone(), message.value());
+    add_change(writer, revision, record.tombstone(), message);
     progress.advance(1);
     if (writer.file_bytes() - offset < written_at_once_bytes) continue;
-    if (const StorageStatus status = write_pages(); !status) return status;
+    TRY(write_pages());
   }
   add_bump(writer, bump, last);
   if (is_snapshot) add_current(writer, state.applier->store().current_revision(), std::max(last, bump));
   writer.end_bucket(buckets::key);
   const std::string first = writer.finish();
-  if (const StorageStatus status = write_pages(); !status) return status;
+  TRY(write_pages());
   const BytesView part = first;
   return file.write_at(0, {&part, 1});
 }
@@ -159,7 +158,7 @@ StorageStatus SnapshotWriter::begin(port::Engine& engine) {
       }
       return Done{};
     });
-    if (const StorageStatus status = engine.read(table, take); !status) return status;
+    TRY(engine.read(table, take));
   }
   writer_.end_bucket(buckets::lease);
   if (const Status<std::string> status = image.finish(); !status) return StorageError{status.error()};
@@ -189,16 +188,14 @@ void SnapshotWriter::add_record(mvcc::RevisionPair revision, BytesView value) {
 
 StorageResult<SnapshotWriter::Slice> SnapshotWriter::next(port::Engine& engine, std::size_t bytes) {
   if (!records_.has_value()) {
-    if (const StorageStatus status = begin(engine); !status) return status.error();
+    TRY(begin(engine));
   }
   storage::EachRow take([this](BytesView key, BytesView value) -> StorageStatus {
     add_record(*decode_revision(key), value);
     return Done{};
   });
   const auto values = counter_ ? RetainedRows::Values::unread : RetainedRows::Values::fetched;
-  const StorageResult<bool> read = records_->read_some(engine, bytes, values, take);
-  if (!read) return read.error();
-  const bool is_pass_over = read.value();
+  const bool is_pass_over = TRY(records_->read_some(engine, bytes, values, take));
   const bool is_last = is_pass_over && !counter_.has_value();
 
   Slice slice;
@@ -221,7 +218,7 @@ StorageResult<SnapshotWriter::Slice> SnapshotWriter::next(port::Engine& engine, 
       writer_.finish();
     }
     BoltWriter::Pages pages = writer_.take_pages();
-    if (const StorageStatus status = storage::fetch_scanned(engine, pages.gaps); !status) return status.error();
+    TRY(storage::fetch_scanned(engine, pages.gaps));
     slice.pages = std::move(pages.bytes);
   }
   // Both passes must see the same rows.

@@ -204,10 +204,8 @@ Result<std::unique_ptr<port::TokenSigner>, std::string> make_jwt_signer(const st
     return std::string(
         "auth: invalid auth signature method; sign-method is EdDSA, or RS, PS, ES or HS with 256, 384 or 512");
   }
-  Result<Key, std::string> key = key_for(*found, public_key, private_key);
-  if (!key) return key.error();
-  std::unique_ptr<port::TokenSigner> signer =
-      std::make_unique<JwtSigner>(*found, std::move(key).value(), !private_key.empty());
+  Key key = TRY(key_for(*found, public_key, private_key));
+  std::unique_ptr<port::TokenSigner> signer = std::make_unique<JwtSigner>(*found, std::move(key), !private_key.empty());
   if (!private_key.empty() && !signer->sign({}).has_value()) return "the key cannot sign by " + method;
   return signer;
 }
@@ -217,8 +215,8 @@ Result<std::unique_ptr<port::TokenSigner>, std::string> open_jwt_signer(const st
                                                                         const std::string& private_path) {
   std::string public_key;
   std::string private_key;
-  if (const auto read = net::read_key_file(public_path, public_key); !read) return read.error();
-  if (const auto read = net::read_key_file(private_path, private_key); !read) return read.error();
+  TRY(net::read_key_file(public_path, public_key));
+  TRY(net::read_key_file(private_path, private_key));
   return make_jwt_signer(method, public_key, private_key);
 }
 

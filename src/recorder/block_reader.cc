@@ -292,8 +292,7 @@ port::StorageResult<std::optional<std::vector<Bytes>>> recall_messages(const mvc
       reads.push_back({{record.revision(), record.digest()}, out});
     }));
   }
-  const port::StorageStatus status = reads.empty() ? Done{} : disk->fetch(reads, port::RecordSource::Lane::bulk);
-  if (!status) return status.error();
+  TRY(reads.empty() ? Done{} : disk->fetch(reads, port::RecordSource::Lane::bulk));
   return std::ranges::all_of(reads, &port::RecordRead::is_found) ? std::optional(std::move(messages)) : std::nullopt;
 }
 
@@ -312,10 +311,9 @@ port::StorageResult<bool> recall_values(const Replica& replica, Turn& turn, port
       places.push_back(&fetched->messages[i]);
     }
   }
-  const auto messages = recall_messages(values, records, disk);
-  if (!messages) return messages.error();
-  if (!messages.value()) return false;
-  for (std::size_t i = 0; i < places.size(); ++i) *places[i] = (*messages.value())[i];
+  const auto messages = TRY(recall_messages(values, records, disk));
+  if (!messages) return false;
+  for (std::size_t i = 0; i < places.size(); ++i) *places[i] = (*messages)[i];
   return true;
 }
 
@@ -323,7 +321,7 @@ port::StorageStatus visit_records(const mvcc::Store& store, port::RowVisitor& vi
   const Bytes rows = record_rows(store);
   RowReader reader(rows.view());
   while (const std::optional<Row> row = reader.next()) {
-    if (const auto status = visitor.row(row->key, *row->value); !status) return status;
+    TRY(visitor.row(row->key, *row->value));
   }
   return Done{};
 }

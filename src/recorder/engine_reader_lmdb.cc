@@ -63,23 +63,21 @@ class RowsRequest final : private port::RowVisitor {
  private:
   port::StorageStatus read() {
     // LMDB never maps less than the file has.
-    auto environment = storage::Environment::open(path_, EngineReader::slice_bytes, MDB_RDONLY | MDB_NORDAHEAD);
-    if (!environment) return environment.error();
+    auto environment = TRY(storage::Environment::open(path_, EngineReader::slice_bytes, MDB_RDONLY | MDB_NORDAHEAD));
     storage::Transaction transaction;
     storage::TableHandles handles;
-    int code = transaction.begin(*environment.value(), MDB_RDONLY);
+    int code = transaction.begin(*environment, MDB_RDONLY);
     if (code == 0) code = storage::open_tables(transaction, 0, handles);
     if (code != 0) return storage::failed("read", path_, code);
-    storage::Rows rows(*environment.value(), transaction, handles);
-    const port::StorageResult<storage::Summary> all = rows.format();
-    if (!all) return all.error();
+    storage::Rows rows(*environment, transaction, handles);
+    const storage::Summary all = TRY(rows.format());
     while (!in_.at_end()) {
       first_key_ = in_.bytes();
       storage::Summary found;
-      if (const auto status = rows.read(table_, found, all.value(), *this); !status) return status;
+      TRY(rows.read(table_, found, all, *this));
     }
     MDB_envinfo now{};
-    code = ::mdb_env_info(environment.value()->get(), &now);
+    code = ::mdb_env_info(environment->get(), &now);
     if (code != 0) return storage::failed("read", path_, code);
     if (now.me_last_txnid <= ::mdb_txn_id(transaction.get()) + 1) return Done{};
     return port::StorageError{"cannot read " + path_ + ": its member changes it too fast",
@@ -155,7 +153,7 @@ port::StorageResult<std::string> EngineReader::ask(const std::string& path, Tabl
   for (const BytesView key : keys) out.bytes(key);
   std::string answer;
   for (int attempt = 0; attempt < read_attempts_max; ++attempt) {
-    if (const auto status = child_ < 0 ? start_child() : Done{}; !status) return status.error();
+    TRY(child_ < 0 ? start_child() : Done{});
     if (!send_message(socket_, request) || !receive_message(socket_, answer)) {
       end_child();
       answer = error_follows +
@@ -168,10 +166,9 @@ port::StorageResult<std::string> EngineReader::ask(const std::string& path, Tabl
 
 port::StorageStatus EngineReader::read(const std::string& path, port::RowVisitor& visitor) {
   for (std::string next_key;;) {
-    const auto rows = ask(path, Table::records, {&next_key, 1}, slice_bytes, visitor.wants_outlines());
-    if (!rows) return rows.error();
-    if (rows.value().empty()) return Done{};
-    for (Decoder in(rows.value()); !in.at_end();) {
+    const auto rows = TRY(ask(path, Table::records, {&next_key, 1}, slice_bytes, visitor.wants_outlines()));
+    if (rows.empty()) return Done{};
+    for (Decoder in(rows); !in.at_end();) {
       const BytesView key = in.bytes();
       if (const auto status = visitor.row(key, in.bytes()); !status || !visitor.wants_more()) return status;
       next_key.assign(key) += '\0';
@@ -181,11 +178,10 @@ port::StorageStatus EngineReader::read(const std::string& path, port::RowVisitor
 
 port::StorageStatus EngineReader::find(const std::string& path, std::span<const std::string> keys,
                                        port::RowVisitor& visitor, Table table) {
-  const auto rows = ask(path, table, keys, 0, false);
-  if (!rows) return rows.error();
-  for (Decoder in(rows.value()); !in.at_end();) {
+  const auto rows = TRY(ask(path, table, keys, 0, false));
+  for (Decoder in(rows); !in.at_end();) {
     const BytesView key = in.bytes();
-    if (const auto status = visitor.row(key, in.bytes()); !status) return status;
+    TRY(visitor.row(key, in.bytes()));
   }
   return Done{};
 }

@@ -75,10 +75,9 @@ void add_row(Block& rows, BytesView key, BytesView value) {
 }
 
 port::StorageResult<FileWriter> FileWriter::create(port::Files& files, std::string_view name) {
-  auto file = files.open(name, port::OpenMode::create);
-  if (!file) return file.error();
+  auto file = TRY(files.open(name, port::OpenMode::create));
   FileWriter writer;
-  writer.file_ = std::move(file).value();
+  writer.file_ = std::move(file);
   return writer;
 }
 
@@ -94,16 +93,14 @@ port::StorageStatus FileWriter::append(const Block& block) {
 }
 
 port::StorageResult<FileReader> FileReader::open(port::Files& files, std::string name) {
-  auto file = files.open(name, port::OpenMode::read);
-  if (!file) return file.error();
-  const auto size = file.value()->size();
-  if (!size) return size.error();
+  auto file = TRY(files.open(name, port::OpenMode::read));
+  const auto size = TRY(file->size());
   FileReader reader;
-  reader.file_ = std::move(file).value();
+  reader.file_ = std::move(file);
   reader.name_ = std::move(name);
-  reader.size_ = size.value();
+  reader.size_ = size;
   std::string first_line;
-  if (const auto status = reader.read(first_line, signature.size()); !status) return status.error();
+  TRY(reader.read(first_line, signature.size()));
   if (first_line == signature || first_line == former_signature) return reader;
   // Every format begins with a head, whose first field is the build.
   const bool is_trace = first_line.starts_with(signature.substr(0, signature.size() - 2));
@@ -114,10 +111,9 @@ port::StorageResult<FileReader> FileReader::open(port::Files& files, std::string
 }
 
 port::StorageResult<bool> FileReader::has_grown() {
-  const auto size = file_->size();
-  if (!size) return size.error();
+  const auto size = TRY(file_->size());
   offset_ = block_offset_;
-  const std::uint64_t before = std::exchange(size_, std::max(size.value(), offset_));
+  const std::uint64_t before = std::exchange(size_, std::max(size, offset_));
   return size_ != before;
 }
 
@@ -125,7 +121,7 @@ port::StorageStatus FileReader::read(std::string& bytes, std::uint64_t size) {
   if (size > size_ - offset_)
     return damage("the file is truncated, or a size is wrong", port::StorageError::Kind::too_early);
   bytes.resize(size);
-  if (const auto got = file_->read_at(offset_, bytes); !got) return got.error();
+  TRY(file_->read_at(offset_, bytes));
   offset_ += size;
   return Done{};
 }
@@ -134,23 +130,20 @@ port::StorageResult<std::optional<Block>> FileReader::next() {
   block_offset_ = offset_;
   if (offset_ == size_) return std::optional<Block>();
   std::string frame;
-  if (const auto status = read(frame, frame_bytes); !status) return status.error();
+  TRY(read(frame, frame_bytes));
   if (frame == std::string(frame_bytes, '\0')) return damage("a write is torn: zeros stand in place of a block");
   Block block{static_cast<BlockKind>(frame[0])};
-  if (const auto status = read(block.fields, load_little(BytesView(frame).substr(1, 4))); !status)
-    return status.error();
-  if (const auto status = read(block.payloads, load_little(BytesView(frame).substr(5, 4))); !status)
-    return status.error();
+  TRY(read(block.fields, load_little(BytesView(frame).substr(1, 4))));
+  TRY(read(block.payloads, load_little(BytesView(frame).substr(5, 4))));
   if (frame != frame_of(block)) return damage("the checksum of a block does not match");
   return std::optional(std::move(block));
 }
 
 port::StorageResult<TraceHead> FileReader::next_head() {
-  const auto block = next();
-  if (!block) return block.error();
-  if (!block.value() || block.value()->kind != BlockKind::head) return damage("the head is missing");
+  const auto block = TRY(next());
+  if (!block || block->kind != BlockKind::head) return damage("the head is missing");
   TraceHead head;
-  Decoder in(block.value()->fields);
+  Decoder in(block->fields);
   read_value(in, head);
   if (!in.ok()) return damage("the head cannot be read");
   return head;
@@ -166,16 +159,14 @@ port::StorageResult<TraceHead> read_head(port::Files& files, std::uint64_t numbe
 }
 
 port::StorageStatus read_rows(port::Files& files, const std::string& name, port::RowVisitor& visitor) {
-  auto file = FileReader::open(files, name);
-  if (!file) return file.error();
+  auto file = TRY(FileReader::open(files, name));
   while (visitor.wants_more()) {
-    const auto block = file.value().next();
-    if (!block) return block.error();
-    if (!block.value()) return file.value().damage("the file is truncated");
-    if (block.value()->kind == BlockKind::note) break;
-    for (Decoder in(block.value()->fields); !in.at_end();) {
+    const auto block = TRY(file.next());
+    if (!block) return file.damage("the file is truncated");
+    if (block->kind == BlockKind::note) break;
+    for (Decoder in(block->fields); !in.at_end();) {
       const BytesView key = in.bytes();
-      if (const auto status = visitor.row(key, in.bytes()); !status) return status;
+      TRY(visitor.row(key, in.bytes()));
     }
   }
   return Done{};

@@ -23,12 +23,11 @@ std::optional<storage::Segment> segment_of(std::string_view name) {
 }  // namespace
 
 port::StorageResult<std::vector<std::string>> segment_files(port::Files& files, LogIndex first) {
-  auto names = files.list("");
-  if (!names) return names;
+  auto names = TRY(files.list(""));
   std::vector<std::string> found;
   // Segments after the last link count too: the member may have died first, or its file system has no links.
   for (const bool is_link : {true, false}) {
-    for (const std::string& name : names.value()) {
+    for (const std::string& name : names) {
       if (segment_of(name) && name.ends_with(log_link_suffix) == is_link && (found.empty() || name > found.back()))
         found.push_back(name);
     }
@@ -63,9 +62,7 @@ std::string LogEntries::index_up_to(LogIndex index, Term term) {
 
 port::StorageStatus LogEntries::index_segment() {
   const std::string name = name_of(position_.sequence);
-  auto opened = storage::SegmentWindow::open_growing(*files_, name);
-  if (!opened) return opened.error();
-  storage::SegmentWindow& window = opened.value();
+  storage::SegmentWindow window = TRY(storage::SegmentWindow::open_growing(*files_, name));
   while (window.view(position_.offset, sizeof(storage::LengthWord)).find_first_not_of('\0') != BytesView::npos) {
     const auto frame = window.frame_at(position_.offset);
     if (!window.status()) break;
@@ -112,10 +109,9 @@ const LogEntries::Stretch* LogEntries::stretch_of(LogIndex index, Term term) con
 
 port::StorageResult<LogEntries::Loaded> LogEntries::load(const Stretch& stretch) const {
   const std::string name = name_of(stretch.sequence);
-  const auto file = files_->open(name, port::OpenMode::read);
-  if (!file) return file.error();
+  const auto file = TRY(files_->open(name, port::OpenMode::read));
   std::string bytes(stretch.size, '\0');
-  if (const auto got = file.value()->read_at(stretch.offset, bytes); !got) return got.error();
+  TRY(file->read_at(stretch.offset, bytes));
   Loaded loaded{&stretch};
   std::uint32_t crc = stretch.crc_before;
   for (BytesView rest = bytes; !rest.empty();) {

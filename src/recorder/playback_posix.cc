@@ -20,17 +20,14 @@ bool is_cut(const port::StorageError& error) { return error.kind == port::Storag
 
 port::StorageResult<std::unique_ptr<Playback>> Playback::open(const std::string& path, const PlaybackMode& mode) {
   auto directory =
-      TraceDirectory::open(path, mode.may_be_live ? TraceDirectory::User::observer : TraceDirectory::User::tool);
-  if (!directory) return directory.error();
+      TRY(TraceDirectory::open(path, mode.may_be_live ? TraceDirectory::User::observer : TraceDirectory::User::tool));
   // What has happened until now is then in the files.
-  if (directory.value().is_live())
-    std::this_thread::sleep_for(std::chrono::milliseconds(2 * block_age_max.milliseconds()));
-  const auto numbers = directory.value().numbers();
-  if (!numbers) return numbers.error();
+  if (directory.is_live()) std::this_thread::sleep_for(std::chrono::milliseconds(2 * block_age_max.milliseconds()));
+  const auto numbers = TRY(directory.numbers());
   auto playback = std::make_unique<Playback>();
-  playback->directory_ = std::move(directory).value();
+  playback->directory_ = std::move(directory);
   playback->mode_ = mode;
-  playback->unopened_.assign(numbers.value().begin(), numbers.value().end());
+  playback->unopened_.assign(numbers.begin(), numbers.end());
   playback->seek(mode.from);
   return playback;
 }
@@ -166,16 +163,14 @@ port::StorageResult<Playback::Loaded> Playback::load_records(const TraceHead& he
   // fewer records.
   bool has_tried_base = false;
   for (std::uint64_t rows = UINT64_MAX;;) {
-    const auto bases = directory_.bases();
-    if (!bases) return bases.error();
-    const auto base = std::ranges::find_if(bases.value(), [this](FileRange files) { return files.contains(number_); });
-    const bool uses_base = base != bases.value().end() && !std::exchange(has_tried_base, true);
+    const auto bases = TRY(directory_.bases());
+    const auto base = std::ranges::find_if(bases, [this](FileRange files) { return files.contains(number_); });
+    const bool uses_base = base != bases.end() && !std::exchange(has_tried_base, true);
     AnchorLoader loader(head, anchor, log_, mode_.redaction, disk());
     // An empty store needs no file, and a member without an engine has none.
-    const port::StorageStatus status = head.revision == Revision(1) ? Done{}
-                                       : uses_base ? read_rows(directory_.files(), base_name(*base), loader)
-                                                   : directory_.read_records(number_, loader);
-    if (!status) return status.error();
+    TRY(head.revision == Revision(1) ? Done{}
+        : uses_base                  ? read_rows(directory_.files(), base_name(*base), loader)
+                                     : directory_.read_records(number_, loader));
     Loaded loaded = loader.load();
     if (loaded || (!uses_base && (!is_live() || std::exchange(rows, loader.rows()) == loader.rows()))) return loaded;
   }

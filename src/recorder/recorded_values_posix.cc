@@ -34,10 +34,9 @@ void RecordedValues::on_turn(const Replica& replica, std::uint64_t number) {
 port::StorageStatus RecordedValues::fetch(std::span<port::RecordRead> reads, Lane) {
   Reads left;
   for (port::RecordRead& read : reads) left.emplace(read.record.revision, &read);
-  const auto names = directory_.record_files();
-  if (!names) return names.error();
+  const auto names = TRY(directory_.record_files());
   // All of them, because a snapshot may have replaced the file that the anchor used.
-  for (const auto& [number, name] : names.value()) {
+  for (const auto& [number, name] : names) {
     auto status = name.ends_with(rows_suffix) ? fetch_from_rows(name, left) : fetch_from_engine(name, left);
     // A running member removes the files of its oldest anchors.
     if (!status && directory_.engine_files().exists(name)) return status;
@@ -56,11 +55,10 @@ void RecordedValues::fetch_from_log(const Reads& reads) {
 }
 
 port::StorageStatus RecordedValues::fetch_from_bases(Reads& reads) {
-  const auto bases = directory_.bases();
-  if (!bases) return bases.error();
+  const auto bases = TRY(directory_.bases());
   // The one that helped last, and then the nearest ones. Only the next base has the values of a new snapshot.
   std::deque<std::string> names;
-  for (const FileRange& files : bases.value()) {
+  for (const FileRange& files : bases) {
     const bool is_next = files.first > number_;
     names.insert(names.begin() + (is_next && !names.empty() ? 1 : 0), base_name(files));
     if (is_next) break;
@@ -86,43 +84,38 @@ port::StorageStatus RecordedValues::fetch_from_engine(const std::string& name, c
       keys.emplace_back(NumberKey(next->first).view());
       bytes += next->second->record.digest.size;
     }
-    const auto status = directory_.engine_reader().find(directory_.engine_files().full_path(name), keys, take);
-    if (!status) return status;
+    TRY(directory_.engine_reader().find(directory_.engine_files().full_path(name), keys, take));
   }
   return Done{};
 }
 
 port::StorageStatus RecordedValues::fetch_from_rows(const std::string& name, const Reads& reads) {
   if (!offsets_.contains(name)) {
-    port::StorageResult<Offsets> offsets = offsets_in(name);
-    if (!offsets) return offsets.error();
-    offsets_[name] = std::move(offsets).value();
+    Offsets offsets = TRY(offsets_in(name));
+    offsets_[name] = std::move(offsets);
   }
   const Offsets& offsets = offsets_[name];
-  const auto file = directory_.files().open(name, port::OpenMode::read);
-  if (!file) return file.error();
+  const auto file = TRY(directory_.files().open(name, port::OpenMode::read));
   for (const auto& [revision, read] : reads) {
     const auto found = std::ranges::lower_bound(offsets, revision, {}, &Offsets::value_type::first);
     if (found == offsets.end() || found->first != revision) continue;
     std::string row(whole_row_size(read->record.digest.size), '\0');
-    if (const auto got = file.value()->read_at(found->second, row); !got) return got.error();
+    TRY(file->read_at(found->second, row));
     take_if_wanted(*read, whole_row_message(row));
   }
   return Done{};
 }
 
 port::StorageResult<RecordedValues::Offsets> RecordedValues::offsets_in(const std::string& name) const {
-  auto file = FileReader::open(directory_.files(), name);
-  if (!file) return file.error();
+  auto file = TRY(FileReader::open(directory_.files(), name));
   for (Offsets offsets;;) {
-    const auto block = file.value().next();
-    if (!block) return block.error();
-    if (!block.value()) return file.value().damage("the file is truncated");
-    if (block.value()->kind == BlockKind::note) return offsets;
-    for (Decoder in(block.value()->fields); !in.at_end();) {
+    const auto block = TRY(file.next());
+    if (!block) return file.damage("the file is truncated");
+    if (block->kind == BlockKind::note) return offsets;
+    for (Decoder in(block->fields); !in.at_end();) {
       const auto revision = decode_revision(in.bytes());
       const std::size_t size = in.bytes().size();
-      if (revision) offsets.emplace_back(*revision, file.value().offset() - in.rest().size() - size);
+      if (revision) offsets.emplace_back(*revision, file.offset() - in.rest().size() - size);
     }
   }
 }

@@ -37,7 +37,7 @@ Recorder::~Recorder() {
 }
 
 port::StorageStatus Recorder::start() {
-  if (const auto status = ring_.open(replica_.config().data_id); !status) return status;
+  TRY(ring_.open(replica_.config().data_id));
   const Instant now = ports_.loop.now();
   for (const Ring::Held& file : ring_.files()) {
     using enum Reach::Records;

@@ -17,31 +17,27 @@ std::string link_path(const storage::Segment& segment) { return segment_path(seg
 
 /// Sets `bytes` to the size of the file, and corrects `total`.
 port::StorageStatus measure(port::Files& files, std::string_view path, std::uint64_t& bytes, std::uint64_t& total) {
-  const auto file = files.open(path, port::OpenMode::read);
-  if (!file) return file.error();
-  const auto size = file.value()->size();
-  if (!size) return size.error();
-  total += size.value() - std::exchange(bytes, size.value());
+  const auto file = TRY(files.open(path, port::OpenMode::read));
+  const auto size = TRY(file->size());
+  total += size - std::exchange(bytes, size);
   return Done{};
 }
 
 }  // namespace
 
 port::StorageStatus Ring::open(DataId data_id) {
-  const auto names = files_.list("");
-  if (!names) return names.error();
-  for (const std::string& name : names.value()) {
+  const auto names = TRY(files_.list(""));
+  for (const std::string& name : names) {
     const auto number = number_in(name, turns_suffix);
     if (!number) continue;
     const port::StorageResult<TraceHead> head = read_head(files_, *number);
     const bool is_useful = bytes_max_ > 0 && head && head.value().data_id == data_id;
     if (is_useful) held_.push_back({*number, head.value()});
-    const auto status = is_useful ? measure(files_, name, held_.back().bytes, bytes_) : files_.remove(name);
-    if (!status) return status;
+    TRY(is_useful ? measure(files_, name, held_.back().bytes, bytes_) : files_.remove(name));
   }
-  if (const auto status = find_bases(names.value()); !status) return status;
-  if (const auto status = find_purge(names.value()); !status) return status;
-  if (const auto status = find_links(); !status) return status;
+  TRY(find_bases(names));
+  TRY(find_purge(names));
+  TRY(find_links());
   return remove_links();
 }
 
@@ -49,7 +45,7 @@ port::StorageStatus Ring::find_purge(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     const auto last = number_in(name, purge_suffix);
     if (last && !held_.empty()) purged_ = LogIndex(*last);
-    if (const auto status = last && held_.empty() ? files_.remove(name) : Done{}; !status) return status;
+    TRY(last && held_.empty() ? files_.remove(name) : Done{});
   }
   return Done{};
 }
@@ -68,7 +64,7 @@ port::StorageStatus Ring::purge(LogIndex last, Wanted wanted) {
   for (const port::StorageStatus& status :
        {mark_purge(last), keep_up(false, wanted), files_.sync_directory(""),
         data_.sync_directory(storage::wal_directory), data_.sync_directory(storage::engine_directory)}) {
-    if (!status) return status;
+    TRY(status);
   }
   return Done{};
 }
@@ -87,39 +83,34 @@ port::StorageStatus Ring::find_bases(const std::vector<std::string>& names) {
     const auto files = files_of_base(name);
     if (!files && name != new_base_name) continue;
     const bool is_useful = files && std::ranges::count(held_, files->last, &Held::number) > 0;
-    const auto status = is_useful ? measure(files_, name, bases_[*files], bytes_) : files_.remove(name);
-    if (!status) return status;
+    TRY(is_useful ? measure(files_, name, bases_[*files], bytes_) : files_.remove(name));
   }
   return Done{};
 }
 
 port::StorageStatus Ring::find_links() {
-  const auto names = data_.list(storage::wal_directory);
-  if (!names) return names.error();
-  for (const std::string_view name : names.value()) {
+  const auto names = TRY(data_.list(storage::wal_directory));
+  for (const std::string_view name : names) {
     if (!name.ends_with(log_link_suffix)) continue;
     const auto segment = storage::parse_segment_name(name.substr(0, name.size() - log_link_suffix.size()));
     if (!segment) continue;
     Link& link = links_[segment->sequence] = {*segment};
-    if (const auto status = measure(data_, link_path(*segment), link.bytes, bytes_); !status) return status;
+    TRY(measure(data_, link_path(*segment), link.bytes, bytes_));
   }
   return Done{};
 }
 
 port::StorageStatus Ring::begin_file(std::uint64_t number, const TraceHead& head) {
   writer_.reset();
-  auto writer = FileWriter::create(files_, numbered_name(number, turns_suffix));
-  if (!writer) return writer.error();
-  writer_ = std::move(writer).value();
+  writer_ = TRY(FileWriter::create(files_, numbered_name(number, turns_suffix)));
   held_.push_back({number, head});
   return append(head_block(head));
 }
 
 /// A block may borrow from the reserve, because keep_up() follows it.
 port::StorageStatus Ring::check_room(const Block& block) {
-  const port::StorageResult<std::uint64_t> free = files_.free_bytes("");
-  if (!free) return free.error();
-  if (!storage::can_borrow(free.value(), block.size())) return port::StorageError{"the disk is nearly full"};
+  const std::uint64_t free = TRY(files_.free_bytes(""));
+  if (!storage::can_borrow(free, block.size())) return port::StorageError{"the disk is nearly full"};
   return Done{};
 }
 
@@ -147,9 +138,7 @@ port::StorageStatus Ring::append_to_base(FileRange files, const Block& rows, boo
 port::StorageStatus Ring::write_base(FileRange files, const Block& rows, bool is_last) {
   if (held_.empty() || held_.front().number > files.last) return port::StorageError{"the ring has wrapped meanwhile"};
   if (!new_base_) {
-    auto writer = FileWriter::create(files_, new_base_name);
-    if (!writer) return writer.error();
-    new_base_ = std::move(writer).value();
+    new_base_ = TRY(FileWriter::create(files_, new_base_name));
   }
   const std::uint64_t before = new_base_->size();
   port::StorageStatus status = fit_to_disk();
@@ -163,7 +152,7 @@ port::StorageStatus Ring::write_base(FileRange files, const Block& rows, bool is
   // The erases that follow are durable, so the base must be.
   status = new_base_->sync();
   if (status) status = files_.rename(new_base_name, base_name(files));
-  if (!status) return status;
+  TRY(status);
   bases_[files] = std::exchange(new_base_, std::nullopt)->size();
   return files_.sync_directory("");
 }
@@ -178,11 +167,11 @@ port::StorageStatus Ring::remove_oldest() {
   bytes_ -= held_.front().bytes;
   held_.pop_front();
   if (held_.empty()) writer_.reset();
-  if (const auto status = files_.remove(numbered_name(number, turns_suffix)); !status) return status;
+  TRY(files_.remove(numbered_name(number, turns_suffix)));
   while (!bases_.empty() && bases_.begin()->first.last <= number) {
     const auto base = bases_.extract(bases_.begin());
     bytes_ -= base.mapped();
-    if (const auto status = files_.remove(base_name(base.key())); !status) return status;
+    TRY(files_.remove(base_name(base.key())));
   }
   const port::StorageStatus status = remove_links();
   return status ? measure_engine_links() : status;
@@ -204,21 +193,19 @@ port::StorageStatus Ring::keep_up(bool has_log_grown, Wanted wanted) {
     const bool is_excess = bytes_max_ == 0 || ((bytes_ > bytes_max_ || oldest < wanted.first_loadable) && !stays);
     const bool is_purged = held_.size() > 1 && purged_until() != LogIndex();
     if (!is_excess && !is_purged && oldest >= wanted.first_retained) return first;
-    if (const auto status = remove_oldest(); !status) return status;
+    TRY(remove_oldest());
   }
   next_segment_ = 0;
   return first ? remove_links() : first;
 }
 
 port::StorageStatus Ring::measure_engine_links() {
-  const auto names = data_.list(storage::engine_directory);
-  if (!names) return names.error();
+  const auto names = TRY(data_.list(storage::engine_directory));
   std::uint64_t total = 0;
-  for (const std::string& name : names.value()) {
+  for (const std::string& name : names) {
     if (!number_in(name, engine_link_suffix)) continue;
     std::uint64_t bytes = 0;
-    if (const auto status = measure(data_, storage::path_in(storage::engine_directory, name), bytes, total); !status)
-      return status;
+    TRY(measure(data_, storage::path_in(storage::engine_directory, name), bytes, total));
   }
   bytes_ += total - std::exchange(engine_bytes_, total);
   return Done{};
@@ -245,24 +232,23 @@ port::StorageStatus Ring::fit_to_disk() {
 }
 
 port::StorageStatus Ring::link_segments() {
-  const auto names = data_.list(storage::wal_directory);
-  if (!names) return names.error();
+  const auto names = TRY(data_.list(storage::wal_directory));
   const std::uint64_t first_new = next_segment_;
   first_live_segment_ = UINT64_MAX;
-  for (const std::string& name : names.value()) {
+  for (const std::string& name : names) {
     const auto segment = storage::parse_segment_name(name);
     if (segment) first_live_segment_ = std::min(first_live_segment_, segment->sequence);
     if (!segment || segment->sequence < first_new) continue;
     next_segment_ = segment->sequence + 1;
     // In a copied directory, the link of an earlier run is a file of its own.
     const std::string path = link_path(*segment);
-    if (const auto status = data_.exists(path) ? data_.remove(path) : Done{}; !status) return status;
-    if (const auto status = data_.link(segment_path(*segment), path); !status) return status;
+    TRY(data_.exists(path) ? data_.remove(path) : Done{});
+    TRY(data_.link(segment_path(*segment), path));
     links_[segment->sequence].segment = *segment;
   }
   for (auto& [sequence, link] : links_) {
     if (sequence + 1 < first_new) continue;
-    if (const auto status = measure(data_, link_path(link.segment), link.bytes, bytes_); !status) return status;
+    TRY(measure(data_, link_path(link.segment), link.bytes, bytes_));
   }
   return next_segment_ == first_new ? Done{} : remove_links();
 }
@@ -276,16 +262,15 @@ port::StorageStatus Ring::remove_links() {
   while (!links_.empty() && !is_first_needed()) {
     const Link link = links_.extract(links_.begin()).mapped();
     bytes_ -= link.bytes;
-    if (const auto status = data_.remove(link_path(link.segment)); !status) return status;
+    TRY(data_.remove(link_path(link.segment)));
   }
-  const auto names = data_.list(storage::engine_directory);
-  if (!names) return names.error();
-  for (const std::string& name : names.value()) {
+  const auto names = TRY(data_.list(storage::engine_directory));
+  for (const std::string& name : names) {
     const auto number = number_in(name, engine_link_suffix);
     const bool is_needed = number && !held_.empty() && *number >= held_.front().number;
     if (is_needed) last_engine_link_ = *number;
     if (!number || is_needed) continue;
-    if (const auto status = data_.remove(storage::path_in(storage::engine_directory, name)); !status) return status;
+    TRY(data_.remove(storage::path_in(storage::engine_directory, name)));
   }
   return Done{};
 }

@@ -35,17 +35,15 @@ StorageStatus status_of(const std::error_code& error, const std::string& operati
 
 /// Whether `bytes` of the file `source` fit. By default, the whole file must fit.
 StorageStatus check_room(const std::string& source, PosixFiles& to, std::optional<std::uint64_t> bytes = {}) {
-  const StorageResult<std::uint64_t> free = to.free_bytes("");
-  if (!free) return free.error();
+  const std::uint64_t free = TRY(to.free_bytes(""));
   std::error_code error;
   if (!bytes) bytes = fs::file_size(source, error);
-  if (!error && *bytes > storage::spare_bytes(free.value()))
-    error = std::make_error_code(std::errc::no_space_on_device);
+  if (!error && *bytes > storage::spare_bytes(free)) error = std::make_error_code(std::errc::no_space_on_device);
   return status_of(error, "copy " + source);
 }
 
 StorageStatus copy_file(const PosixFiles& from, const std::string& name, PosixFiles& to) {
-  if (const auto room = check_room(from.full_path(name), to); !room) return room;
+  TRY(check_room(from.full_path(name), to));
   std::error_code error;
   fs::copy_file(from.full_path(name), to.full_path(name), error);
   return status_of(error, "copy " + from.full_path(name));
@@ -58,7 +56,7 @@ StorageStatus copy_files(const PosixFiles& from, const std::vector<std::string>&
     if (may_link && i + 2 < names.size() &&
         ::link(from.full_path(names[i]).c_str(), to.full_path(names[i]).c_str()) == 0)
       continue;
-    if (const auto status = copy_file(from, names[i], to); !status) return status;
+    TRY(copy_file(from, names[i], to));
   }
   return Done{};
 }
@@ -66,7 +64,7 @@ StorageStatus copy_files(const PosixFiles& from, const std::vector<std::string>&
 }  // namespace
 
 StorageStatus write_sources(PosixFiles& ring, const PosixFiles* data) {
-  if (const auto status = ring.exists(sources_name) ? ring.remove(sources_name) : Done{}; !status) return status;
+  TRY(ring.exists(sources_name) ? ring.remove(sources_name) : Done{});
   if (data == nullptr) return Done{};
   // Relative, so that the directories can be moved together.
   std::string lines;
@@ -91,16 +89,14 @@ StorageStatus RowsFile::finish() {
 }
 
 StorageResult<std::unique_ptr<NewDirectory>> NewDirectory::create(const std::string& path) {
-  if (const StorageStatus status = storage::check_new_directory(path); !status) return status.error();
+  TRY(storage::check_new_directory(path));
   auto directory = std::make_unique<NewDirectory>();
   directory->path_ = path.substr(0, path.find_last_not_of('/') + 1);
   std::string partial = directory->path_ + ".partial-XXXXXX";
   if (::mkdtemp(partial.data()) == nullptr)
     return status_of({errno, std::generic_category()}, "create " + path).error();
   directory->partial_ = partial;
-  auto files = PosixFiles::open_existing(partial);
-  if (!files) return files.error();
-  directory->files_ = std::move(files).value();
+  directory->files_ = TRY(PosixFiles::open_existing(partial));
   return directory;
 }
 
@@ -129,24 +125,19 @@ StorageResult<TraceDirectory> TraceDirectory::open(std::string path, User user) 
   std::ifstream sources(storage::path_in(path, sources_name));
   std::string directory = path;
   for (auto* place : {&trace.files_, &trace.log_, &trace.engine_}) {
-    auto files = PosixFiles::open_existing(directory);
-    if (!files) return files.error();
-    *place = std::move(files).value();
+    *place = TRY(PosixFiles::open_existing(directory));
     if (std::string line; std::getline(sources, line)) directory = fs::path(path) / line;
   }
-  const auto numbers = trace.numbers();
-  if (!numbers) return numbers.error();
-  if (is_tool && numbers.value().empty()) return StorageError{path + " holds no trace"};
-  if (const auto status = user == User::observer ? trace.engine_reader_->start_child() : Done{}; !status)
-    return status.error();
+  const auto numbers = TRY(trace.numbers());
+  if (is_tool && numbers.empty()) return StorageError{path + " holds no trace"};
+  TRY(user == User::observer ? trace.engine_reader_->start_child() : Done{});
   return trace;
 }
 
 StorageResult<std::vector<std::uint64_t>> TraceDirectory::numbers() const {
-  const auto names = files_->list("");
-  if (!names) return names.error();
+  const auto names = TRY(files_->list(""));
   std::vector<std::uint64_t> found;
-  for (const std::string& name : names.value()) {
+  for (const std::string& name : names) {
     if (const auto number = number_in(name, turns_suffix)) found.push_back(*number);
   }
   return found;
@@ -161,20 +152,18 @@ TraceHead TraceDirectory::newest_head() const {
 }
 
 StorageResult<std::vector<FileRange>> TraceDirectory::bases() const {
-  const auto names = files_->list("");
-  if (!names) return names.error();
+  const auto names = TRY(files_->list(""));
   std::vector<FileRange> found;
-  for (const std::string& name : names.value()) {
+  for (const std::string& name : names) {
     if (const auto files = files_of_base(name)) found.push_back(*files);
   }
   return found;
 }
 
 StorageResult<std::map<std::uint64_t, std::string>> TraceDirectory::record_files() const {
-  const auto names = engine_->list("");
-  if (!names) return names.error();
+  const auto names = TRY(engine_->list(""));
   std::map<std::uint64_t, std::string> found;
-  for (const std::string& name : names.value()) {
+  for (const std::string& name : names) {
     if (storage::path_in(storage::engine_directory, name) == storage::engine_file) found[UINT64_MAX] = name;
     for (const std::string_view suffix : {engine_link_suffix, rows_suffix}) {
       if (const auto number = number_in(name, suffix)) found[*number] = name;
@@ -184,14 +173,13 @@ StorageResult<std::map<std::uint64_t, std::string>> TraceDirectory::record_files
 }
 
 StorageStatus TraceDirectory::read_records(std::uint64_t number, port::RowVisitor& visitor) const {
-  const auto names = record_files();
-  if (!names) return names.error();
-  const auto found = names.value().lower_bound(number);
-  if (found == names.value().end()) return StorageError{"the records are missing in " + engine_->full_path("")};
+  const auto names = TRY(record_files());
+  const auto found = names.lower_bound(number);
+  if (found == names.end()) return StorageError{"the records are missing in " + engine_->full_path("")};
   if (found->second.ends_with(rows_suffix)) return read_rows(*engine_, found->second, visitor);
   const std::string path = engine_->full_path(found->second);
   if (user_ == User::observer) return engine_reader_->read(path, visitor);
-  if (const auto checked = user_ == User::member ? Done{} : storage::check_in_child(path); !checked) return checked;
+  TRY(user_ == User::member ? Done{} : storage::check_in_child(path));
   return storage::read_table(path, Table::records, visitor);
 }
 
@@ -212,22 +200,19 @@ StorageStatus TraceDirectory::copy_turns(PosixFiles& to, FileRange wanted) const
     first_entry = std::min(first_entry, head ? head.value().first_entry : LogIndex());
   }
   const bool may_link = user_ == User::member || user_ == User::failing_member;
-  StorageStatus status = copy_files(*files_, names, to, may_link);
-  if (!status) return status;
+  TRY(copy_files(*files_, names, to, may_link));
   // The log comes last, so that it has all entries of the copied turns.
   const auto segments = segment_files(*log_, first_entry);
   return segments ? copy_files(*log_, segments.value(), to, may_link) : segments.error();
 }
 
 StorageStatus TraceDirectory::copy_records(PosixFiles& to) const {
-  const auto names = record_files();
-  if (!names) return names.error();
-  for (const auto& [number, name] : names.value()) {
+  const auto names = TRY(record_files());
+  for (const auto& [number, name] : names) {
     const std::string source = engine_->full_path(name);
-    if (const auto room = check_room(source, to); !room) return room;
-    auto file = FileWriter::create(to, numbered_name(number, rows_suffix));
-    if (!file) return file.error();
-    RowsFile rows(std::move(file).value());
+    TRY(check_room(source, to));
+    auto file = TRY(FileWriter::create(to, numbered_name(number, rows_suffix)));
+    RowsFile rows(std::move(file));
     // The copy can take minutes, and the log grows meanwhile.
     std::uint64_t unchecked_bytes = 0;
     storage::EachRow copy([&](BytesView key, BytesView value) {
@@ -236,8 +221,8 @@ StorageStatus TraceDirectory::copy_records(PosixFiles& to) const {
           unchecked_bytes < rows_block_bytes ? Done{} : check_room(source, to, std::exchange(unchecked_bytes, 0));
       return room ? rows.row(key, value) : room;
     });
-    if (const auto status = read_records(number, copy); !status) return status;
-    if (const auto status = rows.finish(); !status) return status;
+    TRY(read_records(number, copy));
+    TRY(rows.finish());
   }
   return Done{};
 }

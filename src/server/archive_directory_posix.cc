@@ -25,9 +25,7 @@ ArchiveDirectory::~ArchiveDirectory() {
 }
 
 port::StorageResult<port::Files*> ArchiveDirectory::open() {
-  auto files = storage::PosixFiles::open_or_create(path_);
-  if (!files) return files.error();
-  files_ = std::move(files).value();
+  files_ = TRY(storage::PosixFiles::open_or_create(path_));
   return files_.get();
 }
 

@@ -57,9 +57,7 @@ port::StorageStatus FlightRecorder::start(LocalMember& member, storage::PosixFil
   std::error_code error;
   // Links may be left even if the ring is gone.
   if (size == 0U && !std::filesystem::exists(path, error)) return recorder::Ring(data, data, 0).open({});
-  auto files = storage::PosixFiles::open_exclusively(std::filesystem::absolute(path, error));
-  if (!files) return files.error();
-  files_ = std::move(files).value();
+  files_ = TRY(storage::PosixFiles::open_exclusively(std::filesystem::absolute(path, error)));
   for (const auto& entry : std::filesystem::directory_iterator(path, error)) {
     const std::string name = entry.path().filename();
     const bool is_interrupted_copy = name.starts_with("kept-") && name.contains(".partial-");
@@ -74,15 +72,13 @@ port::StorageStatus FlightRecorder::start(LocalMember& member, storage::PosixFil
     expire_.done();
   }
   if (size == 0U) return recorder::Ring(*files_, data, 0).open({});
-  const port::StorageResult<std::uint64_t> wanted = size ? *size : default_size(*files_, directory);
-  if (!wanted) return wanted.error();
-  const std::uint64_t bytes_max = wanted.value();
-  if (const auto status = recorder::write_sources(*files_, directory); !status) return status;
+  const std::uint64_t bytes_max = TRY(size ? *size : default_size(*files_, directory));
+  TRY(recorder::write_sources(*files_, directory));
   engine_worker_ = directory != nullptr ? &member.checkpointer()->jobs().worker : worker_.get();
   recorder_ = std::make_unique<recorder::Recorder>(
       member.replica(), bytes_max, retention,
       recorder::RecorderPorts{loop_, *files_, data, *worker_, member.checkpointer(), log_});
-  if (const auto status = recorder_->start(); !status) return status;
+  TRY(recorder_->start());
   member_ = &member;
   member.record_with(*this);
   is_corrupt_ = member.replica().applier().alarms().is_raised(kv::AlarmType::corrupt);

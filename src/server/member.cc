@@ -76,9 +76,8 @@ DataId data_id_of(const MemberOptions::NewCluster& cluster, std::uint64_t drawn)
 port::StorageStatus defragment_at_start(port::Engine& engine, std::optional<Image>& image, std::uint64_t bytes_min,
                                         port::Logger& log) {
   if (bytes_min == 0) return Done{};
-  const auto reclaimable = image ? storage::reclaimable_bytes(engine, image->applier->store()) : engine.unused_bytes();
-  if (!reclaimable) return reclaimable.error();
-  const std::uint64_t unused = reclaimable.value();
+  const std::uint64_t unused =
+      TRY(image ? storage::reclaimable_bytes(engine, image->applier->store()) : engine.unused_bytes());
   const bool is_due = unused >= bytes_min;
   log.log({{LogLevel::info,
             is_due ? "starting defragment" : "Skipping defragmentation",
@@ -88,11 +87,10 @@ port::StorageStatus defragment_at_start(port::Engine& engine, std::optional<Imag
     RowWriter erases;
     image->applier->store().take_changes(
         [](mvcc::Record) {}, [&](mvcc::RevisionPair freed) { erases.erase(Table::records, NumberKey(freed).view()); });
-    if (const auto status = engine.write({image->applied.index, erases.take()}); !status) return status;
+    TRY(engine.write({image->applied.index, erases.take()}));
   }
-  const auto failure = engine.defragment();
-  if (!failure) return failure.error();
-  if (!failure.value().empty()) log.log({{LogLevel::warn, "failed to defragment", {{"error", failure.value()}}}});
+  const auto failure = TRY(engine.defragment());
+  if (!failure.empty()) log.log({{LogLevel::warn, "failed to defragment", {{"error", failure}}}});
   return Done{};
 }
 
@@ -140,15 +138,10 @@ Result<std::unique_ptr<LocalMember>, BootError> LocalMember::boot(const MemberOp
   // not retry.
   api::Gateway& gateway = member->gateway_;
   gateway.calls().log_calls(member->limit_log_, options.tuning.slow_request, options.tuning.logs_all_requests);
-  if (const auto status = member->listen_for_clients(options); !status) return status.error();
-  if (const auto status = member->listen(options.metrics_addresses, gateway.pages(), "--listen-metrics-urls");
-      !status) {
-    return status.error();
-  }
-  if (const auto status = member->listen(options.peer_addresses, member->peers_, "--listen-peer-urls"); !status) {
-    return status.error();
-  }
-  if (const auto status = member->recover(options); !status) return status.error();
+  TRY(member->listen_for_clients(options));
+  TRY(member->listen(options.metrics_addresses, gateway.pages(), "--listen-metrics-urls"));
+  TRY(member->listen(options.peer_addresses, member->peers_, "--listen-peer-urls"));
+  TRY(member->recover(options));
   for (const auto& listener : member->listeners_) listener->accept();
   return member;
 }
@@ -202,7 +195,7 @@ Status<BootError> LocalMember::listen_for_clients(const MemberOptions& options) 
       const bool is_short = admission != http && address.port == options.short_paths_port;
       port::Acceptor& acceptor =
           gateway_.acceptor(is_short ? short_paths : admission, has_local_clients(address, options.config.client_urls));
-      if (const auto status = listen({address}, acceptor, flag); !status) return status;
+      TRY(listen({address}, acceptor, flag));
     }
   }
   gateway_.serve_at(std::exchange(listeners_, {}));
@@ -220,11 +213,10 @@ Result<storage::Recovery, BootError> LocalMember::recover_storage(const MemberOp
   } else if (const auto has_data = storage::holds_member(ports_.storage->files); has_data && !has_data.value()) {
     return BootError{"the data directory is empty, and nothing says which cluster the member belongs to"};
   }
-  auto recovered = storage::recover(ports_.storage->files, ports_.storage->engines, options.config.limits, new_member,
-                                    options.config.residence(), &ports_.logger);
-  if (!recovered) return recovered.error();
-  if (const auto status = drop_promise(ports_.storage->files); !status) return status.error();
-  storage::Recovery& recovery = recovered.value();
+  auto recovered = TRY(storage::recover(ports_.storage->files, ports_.storage->engines, options.config.limits,
+                                        new_member, options.config.residence(), &ports_.logger));
+  TRY(drop_promise(ports_.storage->files));
+  storage::Recovery& recovery = recovered;
   recovery.recovered.is_outvoted = !recovery.created && ports_.storage->files.exists(storage::outvoted_path);
   if (recovery.recovered.is_outvoted && options.forces_new_cluster) {
     return BootError{
@@ -234,22 +226,18 @@ Result<storage::Recovery, BootError> LocalMember::recover_storage(const MemberOp
   }
   // A forced cluster goes on with this member's own entries.
   if (!options.forces_new_cluster) {
-    const auto copied = storage::copy_if_diverged(ports_.storage->files, recovery.recovered.log, ports_.logger);
-    if (!copied) return copied.error();
+    TRY(storage::copy_if_diverged(ports_.storage->files, recovery.recovered.log, ports_.logger));
   }
-  const auto defragmented = defragment_at_start(*recovery.engine, recovery.recovered.image,
-                                                options.tuning.defragment_bytes_min, ports_.logger);
-  if (!defragmented) return defragmented.error();
+  TRY(defragment_at_start(*recovery.engine, recovery.recovered.image, options.tuning.defragment_bytes_min,
+                          ports_.logger));
   if (options.forces_new_cluster) {
     const auto raise = forced_raise(options, recovery, ports_.storage->files, ports_.loop.wall_now());
-    if (const auto status = force(recovery, options.token, raise); !status) return status.error();
+    TRY(force(recovery, options.token, raise));
   }
-  if (const auto status = recovery.created ? storage::clear_mark(ports_.storage->files, storage::raise_path) : Done{};
-      !status)
-    return status.error();
+  TRY(recovery.created ? storage::clear_mark(ports_.storage->files, storage::raise_path) : Done{});
   for (const std::string_view path : storage::mark_paths) {
     if (!options.forces_new_cluster && !recovery.created && path != storage::removed_path) continue;
-    if (const auto status = storage::clear_mark(ports_.storage->files, path); !status) return status.error();
+    TRY(storage::clear_mark(ports_.storage->files, path));
   }
   return std::move(recovery);
 }
@@ -275,9 +263,7 @@ Result<storage::Recovery, BootError> LocalMember::begin_anew(const MemberOptions
 }
 
 Status<BootError> LocalMember::recover(const MemberOptions& options) {
-  auto recovered = ports_.storage ? recover_storage(options) : begin_anew(options);
-  if (!recovered) return recovered.error();
-  storage::Recovery& recovery = recovered.value();
+  storage::Recovery recovery = TRY(ports_.storage ? recover_storage(options) : begin_anew(options));
 
   Config config = options.config;
   config.member = id_ = recovery.metadata.member_id;
@@ -290,9 +276,7 @@ Status<BootError> LocalMember::recover(const MemberOptions& options) {
   // The checkpointer executes erases in later slices.
   config.erases_wait = config.has_engine;
   if (const auto& image = recovery.recovered.image) {
-    const auto reclaimable = storage::reclaimable_bytes(*recovery.engine, image->applier->store());
-    if (!reclaimable) return reclaimable.error();
-    config.unused_file_bytes = reclaimable.value();
+    config.unused_file_bytes = TRY(storage::reclaimable_bytes(*recovery.engine, image->applier->store()));
   }
   config.data_id = recovery.identity.data_id;
   const std::array<std::uint64_t, 2> drawn = ports_.loop.entropy();

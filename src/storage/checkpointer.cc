@@ -68,9 +68,7 @@ port::StorageStatus Checkpointer::Staging::take_step() {
   }
   if (begins) {
     staged.reset();
-    port::StorageResult<std::unique_ptr<port::Engine>> empty = owner.jobs_.engine->stage();
-    if (!empty) return empty.error();
-    staged = std::move(empty).value();
+    staged = TRY(owner.jobs_.engine->stage());
   }
   unsynced_bytes += rows.rows.size();
   if (step.kind == ImageStep::Kind::rows && unsynced_bytes < sync_bytes) return staged->write_unsynced(rows);
@@ -97,10 +95,9 @@ void Checkpointer::run() {
 }
 
 port::StorageStatus Checkpointer::write_and_measure() {
-  if (const port::StorageStatus written = jobs_.engine->write(*checkpoint_); !written) return written;
-  const port::StorageResult<std::uint64_t> room = jobs_.engine->room_bytes();
-  if (!room) return room.error();
-  room_bytes_ = std::min(room.value(), ample_disk_bytes);
+  TRY(jobs_.engine->write(*checkpoint_));
+  const std::uint64_t room = TRY(jobs_.engine->room_bytes());
+  room_bytes_ = std::min(room, ample_disk_bytes);
   return Done{};
 }
 

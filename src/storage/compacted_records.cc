@@ -20,13 +20,12 @@ class ErasingPass final : private port::RowVisitor {
   /// Ends early if it is full.
   port::StorageStatus run(port::Engine& engine) {
     for (bool is_cut = true; is_cut && !is_full();) {
-      if (const port::StorageStatus status = engine.read(Table::records, *this); !status) return status;
+      TRY(engine.read(Table::records, *this));
       is_cut = erases_.size() >= slice_bytes;
       const Bytes erases = erases_.take();
       for (BytesView rest = erases.view(); !rest.empty();) {
-        const port::StorageResult<std::size_t> used = engine.erase_some(rest, erased_bytes_max);
-        if (!used) return used.error();
-        rest.remove_prefix(used.value());
+        const std::size_t used = TRY(engine.erase_some(rest, erased_bytes_max));
+        rest.remove_prefix(used);
       }
     }
     return Done{};
@@ -95,7 +94,7 @@ port::StorageResult<std::uint64_t> erase_compacted(port::Engine& engine, Revisio
     parts.pop_back();
     // Keys with equal hashes cannot be divided.
     ErasingPass pass(compacted, mask == UINT64_MAX ? UINT64_MAX : memory_bytes, mask, bits);
-    if (const port::StorageStatus status = pass.run(engine); !status) return status.error();
+    TRY(pass.run(engine));
     erased += pass.erased();
     if (pass.is_full()) parts.insert(parts.end(), {{2 * mask + 1, bits}, {2 * mask + 1, bits + mask + 1}});
   }

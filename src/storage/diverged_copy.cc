@@ -21,20 +21,17 @@ constexpr std::string_view unfinished_copy = "member/diverged.part";
 StorageStatus copy_member_file(port::Files& files, const std::string& path) {
   // Unsynced pages count toward the memory limit of a cgroup.
   constexpr std::uint64_t unsynced_bytes_max = 8 << 20;
-  const auto from = files.open(path, port::OpenMode::read);
-  if (!from) return from.error();
-  from.value()->drop_cached_pages();
-  const auto to = files.open(path_in(unfinished_copy, path), port::OpenMode::create);
-  if (!to) return to.error();
+  const auto from = TRY(files.open(path, port::OpenMode::read));
+  from->drop_cached_pages();
+  const auto to = TRY(files.open(path_in(unfinished_copy, path), port::OpenMode::create));
   std::string buffer(256 << 10, '\0');
   for (std::uint64_t offset = 0;;) {
-    const StorageResult<std::size_t> size = from.value()->read_at(offset, buffer);
-    if (!size) return size.error();
-    if (size.value() == 0) return to.value()->sync();
-    const BytesView part(buffer.data(), size.value());
-    if (const StorageStatus status = to.value()->write_at(offset, {&part, 1}); !status) return status;
+    const std::size_t size = TRY(from->read_at(offset, buffer));
+    if (size == 0) return to->sync();
+    const BytesView part(buffer.data(), size);
+    TRY(to->write_at(offset, {&part, 1}));
     offset += part.size();
-    if (const auto status = offset % unsynced_bytes_max == 0 ? to.value()->sync() : Done{}; !status) return status;
+    TRY(offset % unsynced_bytes_max == 0 ? to->sync() : Done{});
   }
 }
 
@@ -45,42 +42,37 @@ StorageStatus clear_unfinished_copy(port::Files& files) {
 
 /// The segments of the log and the engine's file. Errors: a copy of them would take the reserve of the disk.
 StorageResult<std::vector<std::string>> paths_to_copy(port::Files& files) {
-  const StorageResult<std::vector<Segment>> segments = list_segments(files, wal_directory);
-  if (!segments) return segments.error();
+  const std::vector<Segment> segments = TRY(list_segments(files, wal_directory));
   std::vector<std::string> paths;
-  for (const Segment& segment : segments.value()) paths.push_back(path_in(wal_directory, file_name(segment)));
+  for (const Segment& segment : segments) paths.push_back(path_in(wal_directory, file_name(segment)));
   if (files.exists(engine_file)) paths.emplace_back(engine_file);
   std::uint64_t bytes = 0;
   for (const std::string& path : paths) {
     const auto file = files.open(path, port::OpenMode::read);
-    const StorageResult<std::uint64_t> size = file ? file.value()->size() : file.error();
-    if (!size) return size.error();
-    bytes += size.value();
+    const std::uint64_t size = TRY(file ? file.value()->size() : file.error());
+    bytes += size;
   }
-  const StorageResult<std::uint64_t> free = files.free_bytes(member_directory);
-  if (!free) return free.error();
-  if (bytes <= spare_bytes(free.value())) return paths;
+  const std::uint64_t free = TRY(files.free_bytes(member_directory));
+  if (bytes <= spare_bytes(free)) return paths;
   return port::StorageError{"it needs " + std::to_string(bytes + disk_reserve_bytes) +
-                            " free bytes in the data directory, which has " + std::to_string(free.value())};
+                            " free bytes in the data directory, which has " + std::to_string(free)};
 }
 
 StorageStatus copy_member(port::Files& files, const std::string& name, port::Logger& logger) {
-  if (const StorageStatus status = clear_unfinished_copy(files); !status) return status;
-  const StorageResult<std::vector<std::string>> paths = paths_to_copy(files);
-  if (!paths) return paths.error();
-  const StorageResult<std::string> identity = read_file(files, identity_path);
-  if (!identity) return identity.error();
+  TRY(clear_unfinished_copy(files));
+  const std::vector<std::string> paths = TRY(paths_to_copy(files));
+  const std::string identity = TRY(read_file(files, identity_path));
   const std::string directories[] = {std::string(unfinished_copy), path_in(unfinished_copy, member_directory),
                                      path_in(unfinished_copy, wal_directory),
                                      path_in(unfinished_copy, engine_directory)};
   for (const std::string& directory : directories) {
-    if (const StorageStatus status = files.create_directory(directory); !status) return status;
+    TRY(files.create_directory(directory));
   }
-  for (const std::string& path : paths.value()) {
+  for (const std::string& path : paths) {
     logger.log({{LogLevel::info, "copying a file before the leader can replace it", {{"path", path}}}});
-    if (const StorageStatus status = copy_member_file(files, path); !status) return status;
+    TRY(copy_member_file(files, path));
   }
-  StorageStatus status = write_file(files, path_in(unfinished_copy, identity_path), identity.value());
+  StorageStatus status = write_file(files, path_in(unfinished_copy, identity_path), identity);
   // The member goes on voting, so it must never start on the copy.
   if (status) status = write_parts(files, path_in(unfinished_copy, outdated_path), {});
   for (const std::string& directory : directories) {
@@ -104,7 +96,7 @@ StorageStatus copy_if_diverged(port::Files& files, const raft::Recovered& log, p
     const StorageStatus cleared = clear_unfinished_copy(files);
     return cleared ? error : error.followed_by(". Then: " + cleared.error().message());
   }
-  if (const StorageStatus status = files.sync_directory(member_directory); !status) return status;
+  TRY(files.sync_directory(member_directory));
   logger.log({{LogLevel::warn,
                "kept a copy of writes that the leader lacks",
                {{"path", name},

@@ -54,7 +54,7 @@ class EnginesMemory final : public port::Engines {
 
     port::StorageResult<std::size_t> erase_some(BytesView erases, std::uint64_t bytes) override {
       const BytesView first = first_erases(tables_[Table::records], erases, bytes);
-      if (const port::StorageStatus status = write({{}, Bytes::copy_of(first)}); !status) return status.error();
+      TRY(write({{}, Bytes::copy_of(first)}));
       return first.size();
     }
 

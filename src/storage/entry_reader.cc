@@ -56,9 +56,8 @@ void EntryReader::run() {
 
 port::StorageStatus EntryReader::read_segment(const Segment& segment, Place& place) {
   const std::string path = path_in(wal_directory, file_name(segment));
-  auto opened = SegmentWindow::open(files_, path, false, segment == extent_.segments.back() ? extent_.end : UINT64_MAX);
-  if (!opened) return opened.error();
-  SegmentWindow& window = opened.value();
+  SegmentWindow window =
+      TRY(SegmentWindow::open(files_, path, false, segment == extent_.segments.back() ? extent_.end : UINT64_MAX));
   while (place.offset < window.written_end() && next_index() <= result_.read.last) {
     const Result<Frame, Damage> frame = window.frame_at(place.offset);
     if (!window.status()) return window.status();

@@ -12,7 +12,7 @@ namespace metastore::storage {
 
 port::StorageStatus fetch_checked(port::RecordSource& source, std::span<port::RecordRead> reads,
                                   port::RecordSource::Lane lane) {
-  if (const port::StorageStatus status = source.fetch(reads, lane); !status) return status;
+  TRY(source.fetch(reads, lane));
   for (const auto& [record, message, is_found] : reads) {
     if (!is_found || mvcc::hash_of({message, record.digest.size}, record.revision, false) == record.digest.hash)
       continue;
@@ -25,7 +25,7 @@ port::StorageStatus fetch_checked(port::RecordSource& source, std::span<port::Re
 
 port::StorageStatus fetch_scanned(port::Engine& engine, std::span<port::RecordRead> reads) {
   if (reads.empty()) return Done{};
-  if (const port::StorageStatus status = fetch_checked(engine, reads, port::Engine::Lane::scan); !status) return status;
+  TRY(fetch_checked(engine, reads, port::Engine::Lane::scan));
   const auto lost = std::ranges::find(reads, false, &port::RecordRead::is_found);
   if (lost == reads.end()) return Done{};
   return port::damage_error(engine.name() + " is damaged: " +

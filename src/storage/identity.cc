@@ -52,12 +52,10 @@ std::optional<Identity> decode_identity(std::string_view text) {
 
 StorageResult<std::optional<Identity>> read_identity(port::Files& files) {
   if (!files.exists(identity_path)) return std::optional<Identity>();
-  StorageResult<std::unique_ptr<port::File>> file = files.open(identity_path, port::OpenMode::read);
-  if (!file) return file.error();
+  std::unique_ptr<port::File> file = TRY(files.open(identity_path, port::OpenMode::read));
   std::string text(identity_bytes_max, '\0');
-  const StorageResult<std::size_t> size = file.value()->read_at(0, text);
-  if (!size) return size.error();
-  text.resize(size.value());
+  const std::size_t size = TRY(file->read_at(0, text));
+  text.resize(size);
   std::string_view rest = text;
   const std::optional<std::uint64_t> version = take_line(rest, version_name, 10);
   if (version && *version > identity_version) {
@@ -72,15 +70,14 @@ StorageResult<std::optional<Identity>> read_identity(port::Files& files) {
 
 StorageStatus write_identity(port::Files& files, const Identity& identity) {
   if (files.exists(path_before)) {
-    if (const StorageStatus status = files.remove(path_before); !status) return status;
+    TRY(files.remove(path_before));
   }
-  StorageResult<std::unique_ptr<port::File>> file = files.open(path_before, port::OpenMode::create);
-  if (!file) return file.error();
+  std::unique_ptr<port::File> file = TRY(files.open(path_before, port::OpenMode::create));
   const std::string text = encode_identity(identity);
   const BytesView part = text;
-  if (const StorageStatus status = file.value()->write_at(0, {&part, 1}); !status) return status;
-  if (const StorageStatus status = file.value()->sync(); !status) return status;
-  if (const StorageStatus status = files.rename(path_before, identity_path); !status) return status;
+  TRY(file->write_at(0, {&part, 1}));
+  TRY(file->sync());
+  TRY(files.rename(path_before, identity_path));
   return files.sync_directory("member");
 }
 

@@ -97,20 +97,18 @@ class LogSalvager {
 
 port::StorageResult<SalvagedLog> salvage_log(port::Files& files, std::string_view directory,
                                              const raft::Mark& checkpoint) {
-  const auto names = files.exists(directory) ? files.list(directory) : std::vector<std::string>();
-  if (!names) return names.error();
+  const auto names = TRY(files.exists(directory) ? files.list(directory) : std::vector<std::string>());
   LogSalvager salvager(checkpoint);
   std::vector<std::string>& damage = salvager.log.damage;
   std::optional<Segment> previous;
-  for (const std::string& name : names.value()) {
+  for (const std::string& name : names) {
     const std::optional<Segment> segment = parse_segment_name(name);
     if (!segment) continue;
     if (previous && segment->sequence != previous->sequence + 1)
       damage.push_back("The log has a gap before " + name + ".");
     previous = segment;
-    auto window = SegmentWindow::open(files, path_in(directory, name), true);
-    if (!window) return window.error();
-    if (const auto offset = salvager.scan(window.value())) {
+    auto window = TRY(SegmentWindow::open(files, path_in(directory, name), true));
+    if (const auto offset = salvager.scan(window)) {
       damage.push_back("The log is damaged in " + name + ", first at offset " + std::to_string(*offset) + ".");
     }
   }

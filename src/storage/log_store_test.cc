@@ -72,9 +72,8 @@ class FaultyFiles final : public port::Files {
  public:
   explicit FaultyFiles(port::Files& files) : files_(files) {}
   port::StorageResult<std::unique_ptr<port::File>> open(std::string_view path, port::OpenMode mode) override {
-    auto file = files_.open(path, mode);
-    if (!file) return file;
-    return std::unique_ptr<port::File>(new FaultyFile(std::move(file).value(), faults));
+    auto file = TRY(files_.open(path, mode));
+    return std::unique_ptr<port::File>(new FaultyFile(std::move(file), faults));
   }
   bool exists(std::string_view path) override { return files_.exists(path); }
   port::StorageResult<std::vector<std::string>> list(std::string_view path) override { return files_.list(path); }

@@ -3,9 +3,8 @@
 namespace metastore::storage {
 
 port::StorageStatus mark(port::Files& files, std::string_view path) {
-  const auto file = files.open(path, files.exists(path) ? port::OpenMode::read_write : port::OpenMode::create);
-  if (!file) return file.error();
-  if (const port::StorageStatus status = file.value()->sync(); !status) return status;
+  const auto file = TRY(files.open(path, files.exists(path) ? port::OpenMode::read_write : port::OpenMode::create));
+  TRY(file->sync());
   return files.sync_directory("member");
 }
 

@@ -61,12 +61,11 @@ inline constexpr std::uint64_t reclaimable_bytes_min = 256 << 10;
 /// About what Defragment would give back, after `store` was loaded from `engine`. The file may still have compacted
 /// records, whose erases waited for the flight recorder. The store has freed them.
 inline port::StorageResult<std::uint64_t> reclaimable_bytes(port::Engine& engine, const mvcc::Store& store) {
-  const port::StorageResult<std::uint64_t> unused = engine.unused_bytes();
-  if (!unused) return unused.error();
+  const std::uint64_t unused = TRY(engine.unused_bytes());
   constexpr std::uint64_t whole = 1 << 16;
   const std::uint64_t freed = store.unsaved_erases() > 0 ? store.freed_bytes() : 0;
   const std::uint64_t share = freed * whole / (freed + store.encoded_bytes());
-  const std::uint64_t bytes = unused.value() + (engine.file_bytes() - unused.value()) * share / whole;
+  const std::uint64_t bytes = unused + (engine.file_bytes() - unused) * share / whole;
   return bytes < reclaimable_bytes_min ? 0 : bytes;
 }
 

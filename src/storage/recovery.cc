@@ -48,10 +48,9 @@ StorageResult<ReadLog> read_log(port::Files& files, std::vector<Segment> segment
   };
   std::vector<Placed> batch;
   while (true) {
-    StorageResult<std::optional<Record>> next = reader.next();
-    if (!next) return next.error();
-    if (!next.value()) break;
-    Record& record = *next.value();
+    std::optional<Record> next = TRY(reader.next());
+    if (!next) break;
+    Record& record = *next;
     if (const Metadata* metadata = get_if<Metadata>(&record)) log.position.metadata = *metadata;
     if (reader.in_head() && !batch.empty()) return refused("its segment ends within a batch", batch.front().where);
     const bool ends_batch = reader.in_head() || holds_alternative<raft::HardState>(record);
@@ -88,7 +87,7 @@ class ImageLoader final : public port::RowVisitor {
   StorageResult<std::optional<Image>> load(port::Engine& engine) {
     for (const Table table : tables) {
       table_ = table;
-      if (const StorageStatus status = engine.read(table, *this); !status) return status.error();
+      TRY(engine.read(table, *this));
       if (has_given_up_) return std::optional<Image>();
     }
     if (const Status<std::string> status = image_.finish(); !status) return refused({status.error()});
@@ -98,8 +97,7 @@ class ImageLoader final : public port::RowVisitor {
       image_.applier->store().values().keep_copy(*decode_revision(key), whole_row_message(value));
       return Done{};
     });
-    const StorageStatus copied = residence_.keeps_copies ? engine.read(Table::records, keep_copy) : Done{};
-    if (!copied) return copied.error();
+    TRY(residence_.keeps_copies ? engine.read(Table::records, keep_copy) : Done{});
     return std::optional<Image>(std::move(image_));
   }
 
@@ -167,12 +165,11 @@ StorageResult<std::optional<Image>> load_within(port::Engine& engine, const Limi
   if (!image || !loader->has_given_up()) return image;
   const Revision compacted = loader->compacted();
   loader.reset();
-  const StorageResult<std::uint64_t> erased = erase_compacted(engine, compacted, memory.usable() / 4);
-  if (!erased) return erased.error();
-  if (logger != nullptr && erased.value() > 0) {
+  const std::uint64_t erased = TRY(erase_compacted(engine, compacted, memory.usable() / 4));
+  if (logger != nullptr && erased > 0) {
     logger->log({{LogLevel::warn,
                   "erased compacted records to start within the memory limit; the trace before that compaction is lost",
-                  {{"records", erased.value()}, {"memory-limit", limits.memory_bytes_max}}}});
+                  {{"records", erased}, {"memory-limit", limits.memory_bytes_max}}}});
   }
   return ImageLoader(residence, &memory).load(engine);
 }
@@ -186,13 +183,12 @@ class MemoryForecast final : public port::RowVisitor {
   StorageStatus log(port::Engine& engine, port::Logger& logger) {
     // Skip the scan if eight times the file's size fits in memory. No record needs more than eight times its row.
     const bool surely_fits = 8 * engine.file_bytes() <= Memory(limits_).kept_max();
-    if (const StorageStatus status = surely_fits ? Done{} : engine.read(Table::records, *this); !status) return status;
+    TRY(surely_fits ? Done{} : engine.read(Table::records, *this));
     EachRow add_lease([this](BytesView, BytesView) -> StorageStatus {
       bytes_ += kv::resident_bytes_a_lease;
       return Done{};
     });
-    if (const StorageStatus status = surely_fits ? Done{} : engine.read(Table::leases, add_lease); !status)
-      return status;
+    TRY(surely_fits ? Done{} : engine.read(Table::leases, add_lease));
     const std::uint64_t needed = memory_needed_for(surely_fits ? 8 * engine.file_bytes() : bytes_, deletion_bytes_);
     logger.log({{LogLevel::info,
                  "loading the store",
@@ -228,7 +224,7 @@ StorageResult<std::unique_ptr<port::Engine>> interrupted_install(port::Engine& e
     if (key == row_keys::applied) applied = decode_applied_row(value);
     return Done{};
   });
-  if (const StorageStatus status = staged.value()->read(Table::state, find_applied); !status) return status.error();
+  TRY(staged.value()->read(Table::state, find_applied));
   if (!applied || applied->index != mark.index || applied->term != mark.term) return std::unique_ptr<port::Engine>();
   return staged;
 }
@@ -272,9 +268,9 @@ std::size_t first_needed(const std::vector<Segment>& segments, LogIndex checkpoi
 }
 
 StorageStatus make_member_directories(port::Files& files) {
-  if (const StorageStatus status = files.create_directory(member_directory); !status) return status;
-  if (const StorageStatus status = files.sync_directory(""); !status) return status;
-  if (const StorageStatus status = files.create_directory(wal_directory); !status) return status;
+  TRY(files.create_directory(member_directory));
+  TRY(files.sync_directory(""));
+  TRY(files.create_directory(wal_directory));
   return files.sync_directory(member_directory);
 }
 
@@ -285,9 +281,8 @@ StorageError lost_log_error() {
 
 StorageResult<bool> holds_member(port::Files& files) {
   if (!files.exists(wal_directory)) return false;
-  const StorageResult<std::vector<Segment>> segments = list_segments(files, wal_directory);
-  if (!segments) return segments.error();
-  return !segments.value().empty();
+  const std::vector<Segment> segments = TRY(list_segments(files, wal_directory));
+  return !segments.empty();
 }
 
 StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, const Limits& limits,
@@ -295,74 +290,63 @@ StorageResult<Recovery> recover(port::Files& files, port::Engines& engines, cons
   if (files.exists(etcd_database) && !files.exists(identity_path)) {
     return StorageError{"the data directory is etcd's own, and has not been converted"};
   }
-  if (const StorageStatus status = make_member_directories(files); !status) return status.error();
-  const StorageResult<std::optional<Identity>> identity = read_identity(files);
-  if (!identity) return identity.error();
+  TRY(make_member_directories(files));
+  const std::optional<Identity> identity = TRY(read_identity(files));
   StorageResult<std::vector<Segment>> segments = list_segments(files, wal_directory);
   if (!segments) return segments.error();
 
   Recovery recovery;
   recovery.created = segments.value().empty();
-  recovery.identity = identity.value().value_or(Identity());
+  recovery.identity = identity.value_or(Identity());
   if (recovery.created) {
     if (recovery.identity.incarnation.has_started()) return lost_log_error();
     // The data id of an interrupted creation was never used.
     recovery.identity.data_id = new_member.data_id;
-    if (const StorageStatus status = write_identity(files, recovery.identity); !status) return status.error();
-    const StorageStatus status = Wal::create(files, std::string(wal_directory), new_member.metadata, new_member.first);
-    if (!status) return status.error();
+    TRY(write_identity(files, recovery.identity));
+    TRY(Wal::create(files, std::string(wal_directory), new_member.metadata, new_member.first));
     segments = list_segments(files, wal_directory);
     if (!segments) return segments.error();
-  } else if (!identity.value()) {
+  } else if (!identity) {
     return port::damage_error(std::string(
         "the data directory has a log but no member/identity: it was written by etcd, or the file is gone"));
   }
 
-  StorageResult<std::unique_ptr<port::Engine>> engine = engines.open();
-  if (!engine) return engine.error();
-  if (const auto status = logger ? MemoryForecast(limits).log(*engine.value(), *logger) : Done{}; !status)
-    return status.error();
-  StorageResult<std::optional<Image>> image = load_within(*engine.value(), limits, residence, logger);
+  std::unique_ptr<port::Engine> engine = TRY(engines.open());
+  TRY(logger ? MemoryForecast(limits).log(*engine, *logger) : Done{});
+  StorageResult<std::optional<Image>> image = load_within(*engine, limits, residence, logger);
   if (!image) return image.error();
   const auto applied = [&image] { return image.value() ? image.value()->applied : raft::Mark{}; };
   StorageResult<ReadLog> log = read_log(files, segments.value(), applied(), limits);
   if (!log) return log.error();
   if (applied().index < log.value().recovered.compacted.index) {
-    StorageResult<std::unique_ptr<port::Engine>> staged =
-        interrupted_install(*engine.value(), log.value().recovered.compacted);
-    if (!staged) return staged.error();
-    if (staged.value() != nullptr) {
+    std::unique_ptr<port::Engine> staged = TRY(interrupted_install(*engine, log.value().recovered.compacted));
+    if (staged != nullptr) {
       // If the process was killed, the mark may be only in the page cache. It must be durable first.
-      const auto durable = Wal::resume(files, std::string(wal_directory), limits, log.value().position);
-      if (!durable) return durable.error();
-      if (const StorageStatus status = engine.value()->install(std::move(staged).value()); !status) {
-        return status.error();
-      }
+      const auto durable = TRY(Wal::resume(files, std::string(wal_directory), limits, log.value().position));
+      TRY(engine->install(std::move(staged)));
       // Both states may not fit into memory.
       image.value().reset();
-      image = load_within(*engine.value(), limits, residence, logger);
+      image = load_within(*engine, limits, residence, logger);
       if (!image) return image.error();
       log = read_log(files, segments.value(), applied(), limits);
       if (!log) return log.error();
     }
   }
-  if (const StorageStatus status = check_fit(image.value(), log.value().recovered); !status) return status.error();
+  TRY(check_fit(image.value(), log.value().recovered));
   // A killed process may have renamed the engine's file without a sync. A power cut would bring back the former file,
   // after the log has removed entries that it lacks.
-  if (const auto status = files.exists(engine_directory) ? files.sync_directory(engine_directory) : Done{}; !status)
-    return status.error();
-  if (const StorageStatus status = engine.value()->drop_staged(); !status) return status.error();
+  TRY(files.exists(engine_directory) ? files.sync_directory(engine_directory) : Done{});
+  TRY(engine->drop_staged());
   const Wal::Position& position = log.value().position;
-  StorageResult<std::unique_ptr<Wal>> wal = Wal::resume(files, std::string(wal_directory), limits, position);
-  if (!wal) return wal.error();
+  std::unique_ptr<Wal> wal = TRY(Wal::resume(files, std::string(wal_directory), limits, position));
   recovery.identity.incarnation = recovery.identity.incarnation.next();
-  if (const StorageStatus status = write_identity(files, recovery.identity); !status) return status.error();
+  TRY(write_identity(files, recovery.identity));
 
   recovery.metadata = position.metadata;
   recovery.torn = position.tail.torn;
   recovery.recovered = {.log = std::move(log.value().recovered), .image = std::move(image).value()};
-  recovery.wal = std::move(wal).value();
-  recovery.engine = std::move(engine).value();
+  recovery.wal = std::move(wal);
+  recovery.engine = std::move(engine);
   return recovery;
 }
 
@@ -371,37 +355,29 @@ StorageResult<std::optional<Image>> load_image(port::Engine& engine) {
 }
 
 StorageResult<Inspection> inspect(port::Files& files, port::Engines& engines) {
-  const StorageResult<std::optional<Identity>> identity = read_identity(files);
-  if (!identity) return identity.error();
-  if (!identity.value()) return StorageError{"it holds no member of MetaStore"};
-  const StorageResult<bool> has_log = holds_member(files);
-  if (!has_log) return has_log.error();
-  if (!has_log.value()) return StorageError{"it has no log", "if the member ran with --wal-dir, give the same flag"};
-  const StorageResult<std::vector<Segment>> segments = list_segments(files, wal_directory);
-  if (!segments) return segments.error();
-  StorageResult<std::unique_ptr<port::Engine>> engine = engines.open();
-  if (!engine) return engine.error();
+  const std::optional<Identity> identity = TRY(read_identity(files));
+  if (!identity) return StorageError{"it holds no member of MetaStore"};
+  const bool has_log = TRY(holds_member(files));
+  if (!has_log) return StorageError{"it has no log", "if the member ran with --wal-dir, give the same flag"};
+  const std::vector<Segment> segments = TRY(list_segments(files, wal_directory));
+  std::unique_ptr<port::Engine> engine = TRY(engines.open());
 
   const auto load = [&](std::unique_ptr<port::Engine> from) -> StorageResult<Inspection> {
-    StorageResult<std::optional<Image>> image = load_image(*from);
-    if (!image) return image.error();
-    StorageResult<ReadLog> log =
-        read_log(files, segments.value(), image.value() ? image.value()->applied : raft::Mark{}, {});
-    if (!log) return log.error();
-    return Inspection{*identity.value(),
-                      log.value().position.metadata,
-                      {.log = std::move(log.value().recovered), .image = std::move(image).value()},
+    std::optional<Image> image = TRY(load_image(*from));
+    ReadLog log = TRY(read_log(files, segments, image ? image->applied : raft::Mark{}, {}));
+    return Inspection{*identity,
+                      log.position.metadata,
+                      {.log = std::move(log.recovered), .image = std::move(image)},
                       std::move(from)};
   };
-  StorageResult<Inspection> found = load(std::move(engine).value());
+  StorageResult<Inspection> found = load(std::move(engine));
   if (!found) return found;
   const StorageStatus fit = check_fit(found.value().recovered.image, found.value().recovered.log);
   if (fit) return found;
-  auto staged = interrupted_install(*found.value().engine, found.value().recovered.log.compacted);
-  if (!staged) return staged.error();
-  if (staged.value() == nullptr) return fit.error();
-  if (const StorageStatus status = staged.value()->check(); !status) return status.error();
-  return load(std::move(staged).value());
+  auto staged = TRY(interrupted_install(*found.value().engine, found.value().recovered.log.compacted));
+  if (staged == nullptr) return fit.error();
+  TRY(staged->check());
+  return load(std::move(staged));
 }
 
 }  // namespace metastore::storage

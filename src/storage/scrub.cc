@@ -70,7 +70,7 @@ port::StorageStatus Scrub::check_small_tables() {
   for (const Table table : tables) {
     table_ = table;
     if (table == Table::records) continue;
-    if (const port::StorageStatus status = ports_.jobs.engine->read(table, *this); !status) return status;
+    TRY(ports_.jobs.engine->read(table, *this));
   }
   at_.stage = Stage::records;
   return Done{};
@@ -107,18 +107,15 @@ port::StorageStatus Scrub::check_frames() {
                               std::string(reason));
   };
   if (!ports_.files.exists(path)) return damaged("the file is gone");
-  const auto file = ports_.files.open(path, port::OpenMode::read);
-  if (!file) return file.error();
-  if (at_.offset == 0) file.value()->drop_cached_pages();
-  const port::StorageResult<std::uint64_t> size = file.value()->size();
-  if (!size) return size.error();
-  const std::uint64_t end = at_.end.value_or(size.value());
+  const auto file = TRY(ports_.files.open(path, port::OpenMode::read));
+  if (at_.offset == 0) file->drop_cached_pages();
+  const std::uint64_t size = TRY(file->size());
+  const std::uint64_t end = at_.end.value_or(size);
   std::string bytes;
   for (std::uint64_t wanted = limits_.upkeep_slice_bytes + sizeof(LengthWord); bytes.size() < wanted;) {
     bytes.resize(std::min(wanted, end - std::min(end, at_.offset)));
-    const port::StorageResult<std::size_t> got = file.value()->read_at(at_.offset, bytes);
-    if (!got) return got.error();
-    bytes.resize(got.value());
+    const std::size_t got = TRY(file->read_at(at_.offset, bytes));
+    bytes.resize(got);
     if (bytes.size() < wanted) break;
     // The first frame may be larger than a slice.
     wanted = std::max(wanted, decode_length_word(bytes).value_or(0) + 2 * sizeof(LengthWord));

@@ -6,19 +6,16 @@
 namespace metastore::storage {
 
 port::StorageResult<SegmentWindow> SegmentWindow::open_growing(port::Files& files, std::string_view path) {
-  port::StorageResult<std::unique_ptr<port::File>> file = files.open(path, port::OpenMode::read);
-  if (!file) return file.error();
-  file.value()->drop_cached_pages();
-  const port::StorageResult<std::uint64_t> size = file.value()->size();
-  if (!size) return size.error();
-  return SegmentWindow(std::move(file).value(), size.value(), false);
+  std::unique_ptr<port::File> file = TRY(files.open(path, port::OpenMode::read));
+  file->drop_cached_pages();
+  const std::uint64_t size = TRY(file->size());
+  return SegmentWindow(std::move(file), size, false);
 }
 
 port::StorageResult<SegmentWindow> SegmentWindow::open(port::Files& files, std::string_view path, bool salvages,
                                                        std::uint64_t size_max) {
-  port::StorageResult<SegmentWindow> whole = open_growing(files, path);
-  if (!whole) return whole;
-  SegmentWindow window(std::move(whole.value().file_), std::min(whole.value().size_, size_max), salvages);
+  SegmentWindow whole = TRY(open_growing(files, path));
+  SegmentWindow window(std::move(whole.file_), std::min(whole.size_, size_max), salvages);
   for (std::size_t last = BytesView::npos; last == BytesView::npos && window.written_end_ > 0 && window.status_;) {
     const std::uint64_t begin = (window.written_end_ - 1) / window_bytes * window_bytes;
     last = window.view(begin, window_bytes).find_last_not_of('\0');

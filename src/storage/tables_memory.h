@@ -19,7 +19,7 @@ inline port::StorageStatus read_rows(const RowsMemory& rows, Table table, port::
   const bool are_outlined = table == Table::records && visitor.wants_outlines();
   for (auto row = rows.lower_bound(visitor.first_key()); row != rows.end() && visitor.wants_more(); ++row) {
     const std::string outline = are_outlined ? outline_row(row->first, row->second) : std::string();
-    if (const auto status = visitor.row(row->first, outline.empty() ? row->second : outline); !status) return status;
+    TRY(visitor.row(row->first, outline.empty() ? row->second : outline));
   }
   return Done{};
 }

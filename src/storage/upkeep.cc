@@ -72,14 +72,11 @@ void Upkeep::Slice::run() {
 
 port::StorageStatus Upkeep::Slice::work(port::Engine& engine) {
   if (erased < erases.size()) {
-    const port::StorageResult<std::size_t> more = engine.erase_some(BytesView(erases).substr(erased), erased_bytes_max);
-    if (!more) return more.error();
-    erased += more.value();
+    const std::size_t more = TRY(engine.erase_some(BytesView(erases).substr(erased), erased_bytes_max));
+    erased += more;
   }
   if (!defragments) return Done{};
-  auto result = engine.defragment_some(owner.limits_.upkeep_slice_bytes, yielded_bytes);
-  if (!result) return result.error();
-  defragmented = std::move(result).value();
+  defragmented = TRY(engine.defragment_some(owner.limits_.upkeep_slice_bytes, yielded_bytes));
   return Done{};
 }
 

@@ -51,8 +51,8 @@ Wal::Wal(port::Files& files, std::string directory, const Limits& limits, const 
 StorageStatus Wal::create(port::Files& files, std::string directory, const Metadata& metadata,
                           const raft::LogWrite& first, const raft::Mark& after) {
   Wal wal(files, std::move(directory), Limits{}, metadata, 0);
-  if (const StorageStatus status = wal.remove_next(); !status) return status;
-  if (const StorageStatus status = wal.open_next(); !status) return status;
+  TRY(wal.remove_next());
+  TRY(wal.open_next());
   wal.frames_.add_crc();
   wal.frames_.add(metadata);
   wal.frames_.add(after);
@@ -72,25 +72,21 @@ StorageResult<std::unique_ptr<Wal>> Wal::resume(port::Files& files, std::string 
   wal->filled_ = tail.file_size;
   wal->hard_state_ = position.hard_state;
   wal->last_index_ = position.last_index;
-  if (const StorageStatus status = wal->remove_next(); !status) return status.error();
-  StorageResult<std::unique_ptr<port::File>> file = files.open(wal->path(tail.segment), port::OpenMode::read_write);
-  if (!file) return file.error();
-  wal->file_ = std::move(file).value();
+  TRY(wal->remove_next());
+  wal->file_ = TRY(files.open(wal->path(tail.segment), port::OpenMode::read_write));
 
   // Only the last batch and the last segment's name may not be durable, because the process may have been killed before
   // its sync. Writing the batch again is cheap. It also covers a failed sync, after which Linux marks pages as clean
   // although they never reached the disk.
   const BytesView last_batch = tail.last_batch;
-  if (const StorageStatus status = wal->file_->write_at(tail.batch_begin, {&last_batch, 1}); !status) {
-    return status.error();
-  }
+  TRY(wal->file_->write_at(tail.batch_begin, {&last_batch, 1}));
   // If the disk fails while zeros overwrite the torn bytes, a record can be half zeroed, which would look damaged.
   if (!tail.torn.empty()) {
-    if (const StorageStatus status = wal->file_->truncate(tail.end); !status) return status.error();
+    TRY(wal->file_->truncate(tail.end));
     wal->filled_ = tail.end;
   }
-  if (const StorageStatus status = wal->sync(*wal->file_); !status) return status.error();
-  if (const StorageStatus status = files.sync_directory(wal->directory_); !status) return status.error();
+  TRY(wal->sync(*wal->file_));
+  TRY(files.sync_directory(wal->directory_));
   wal->file_->write_directly();
   return wal;
 }
@@ -124,12 +120,12 @@ StorageStatus Wal::append(std::span<const raft::LogWrite> writes) {
   for (const raft::LogWrite& write : writes) bound += size_bound(write);
   // A batch lies within one segment. A batch larger than a segment gets its own.
   if (end_ + bound > segment_size_ && !only_head_) {
-    if (const StorageStatus status = cut(); !status) return status;
+    TRY(cut());
   }
   for (const raft::LogWrite& write : writes) take(write);
   frames_.add(hard_state_);
-  if (const StorageStatus status = file_->write_at(end_, frames_.parts()); !status) return status;
-  if (const StorageStatus status = sync(*file_); !status) return status;
+  TRY(file_->write_at(end_, frames_.parts()));
+  TRY(sync(*file_));
   costs_.write_nanoseconds.record(static_cast<std::uint64_t>(file_->write_took.nanoseconds()));
   end_ += frames_.size();
   costs_.written_bytes += frames_.size();
@@ -143,20 +139,19 @@ StorageStatus Wal::append(std::span<const raft::LogWrite> writes) {
     release_to_ = std::max(release_to_, write.release_to);
     if (!write.mark || write.release_to == LogIndex() || write.release_to >= write.mark->index) continue;
     // Only a peer needs the entries up to the mark, and it can get another snapshot.
-    const StorageResult<std::uint64_t> free = files_.free_bytes(directory_);
-    if (!free) return free.error();
+    const std::uint64_t free = TRY(files_.free_bytes(directory_));
     // The next mark comes about a segment later.
     const std::uint64_t reserve = reserve_while_borrowing(segments_.size() * segment_size_, 2 * segment_size_);
-    if (free.value() < reserve) release_to_ = write.mark->index;
+    if (free < reserve) release_to_ = write.mark->index;
   }
   return Done{};
 }
 
 StorageStatus Wal::cut() {
-  if (const StorageStatus status = file_->truncate(end_); !status) return status;
-  if (const StorageStatus status = sync(*file_); !status) return status;
+  TRY(file_->truncate(end_));
+  TRY(sync(*file_));
   if (next_ == nullptr) {
-    if (const StorageStatus status = open_next(); !status) return status;
+    TRY(open_next());
   }
   frames_.add_crc();
   frames_.add(metadata_);
@@ -172,9 +167,7 @@ StorageStatus Wal::remove_next() {
 }
 
 StorageStatus Wal::open_next() {
-  StorageResult<std::unique_ptr<port::File>> file = files_.open(next_path(), port::OpenMode::create);
-  if (!file) return file.error();
-  next_ = std::move(file).value();
+  next_ = TRY(files_.open(next_path(), port::OpenMode::create));
   next_->write_directly();
   next_filled_ = 0;
   return Done{};
@@ -182,10 +175,10 @@ StorageStatus Wal::open_next() {
 
 /// Makes the prepared segment the last one. The collected frames become its head.
 StorageStatus Wal::publish_next(const Segment& segment) {
-  if (const StorageStatus status = next_->write_at(0, frames_.parts()); !status) return status;
-  if (const StorageStatus status = sync(*next_); !status) return status;
-  if (const StorageStatus status = files_.rename(next_path(), path(segment)); !status) return status;
-  if (const StorageStatus status = files_.sync_directory(directory_); !status) return status;
+  TRY(next_->write_at(0, frames_.parts()));
+  TRY(sync(*next_));
+  TRY(files_.rename(next_path(), path(segment)));
+  TRY(files_.sync_directory(directory_));
   segments_.push_back(segment);
   file_ = std::move(next_);
   end_ = frames_.size();
@@ -204,7 +197,7 @@ StorageStatus Wal::fill() {
   const std::uint64_t size = std::max(segment_size_ / parts_a_fill, fill_bytes_min);
   const bool in_this_segment = filled_ < segment_size_;
   if (!in_this_segment && next_ == nullptr) {
-    if (const StorageStatus status = open_next(); !status) return status;
+    TRY(open_next());
   }
   port::File& file = in_this_segment ? *file_ : *next_;
   std::uint64_t& filled = in_this_segment ? filled_ : next_filled_;
@@ -214,11 +207,8 @@ StorageStatus Wal::fill() {
   const StorageResult<std::uint64_t> free = files_.free_bytes(directory_);
   // If the disk may be nearly full, the zeros are a hole. Checkpoints need the last blocks as much as the log does.
   const bool is_tight = !free || free.value() < size + reserve_while_borrowing(segment_size_);
-  StorageStatus grown = is_tight  ? file.truncate(end)
-                        : is_busy ? file.write_zeros(filled, end)
-                                  : file.allocate(filled, end);
-  if (!grown) return grown;
-  if (const StorageStatus status = sync(file); !status) return status;
+  TRY(is_tight ? file.truncate(end) : is_busy ? file.write_zeros(filled, end) : file.allocate(filled, end));
+  TRY(sync(file));
   filled = end;
   return Done{};
 }
@@ -231,8 +221,8 @@ bool Wal::may_release() const {
 
 /// Removes one segment at a time, and makes each removal durable before the next, so that a crash cannot leave a gap.
 StorageStatus Wal::release() {
-  if (const StorageStatus status = files_.remove(path(segments_.front())); !status) return status;
-  if (const StorageStatus status = files_.sync_directory(directory_); !status) return status;
+  TRY(files_.remove(path(segments_.front())));
+  TRY(files_.sync_directory(directory_));
   segments_.erase(segments_.begin());
   return Done{};
 }

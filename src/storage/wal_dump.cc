@@ -106,20 +106,18 @@ struct RecordJson {
 
 StorageResult<WalDump> WalDump::open(port::Files& files) {
   const std::string directory = files.exists("member/wal") ? "member/wal" : "";
-  StorageResult<std::vector<Segment>> segments = list_segments(files, directory);
-  if (!segments) return segments.error();
-  if (segments.value().empty()) {
+  std::vector<Segment> segments = TRY(list_segments(files, directory));
+  if (segments.empty()) {
     return StorageError{"no log there: neither the directory nor member/wal in it holds a file named like " +
                         file_name(Segment{})};
   }
-  return WalDump(WalReader(files, directory, std::move(segments).value()));
+  return WalDump(WalReader(files, directory, std::move(segments)));
 }
 
 StorageResult<bool> WalDump::next(std::string& out, bool as_json) {
   if (ended_) return false;
-  const StorageResult<std::optional<Record>> record = reader_.next();
-  if (!record) return record.error();
-  if (!record.value()) {
+  const std::optional<Record> record = TRY(reader_.next());
+  if (!record) {
     ended_ = true;
     const WalTail tail = reader_.tail();
     if (tail.torn.empty()) return false;
@@ -130,13 +128,12 @@ StorageResult<bool> WalDump::next(std::string& out, bool as_json) {
   }
   if (as_json) {
     JsonText json;
-    visit(RecordJson{json.string("file", file_name(reader_.segment())).number("offset", reader_.offset())},
-          *record.value());
+    visit(RecordJson{json.string("file", file_name(reader_.segment())).number("offset", reader_.offset())}, *record);
     out += json.line();
     return true;
   }
-  if (holds_alternative<ChainValue>(*record.value())) out += file_name(reader_.segment()) + "\n";
-  out += std::to_string(reader_.offset()) + " " + visit(Line{}, *record.value()) + "\n";
+  if (holds_alternative<ChainValue>(*record)) out += file_name(reader_.segment()) + "\n";
+  out += std::to_string(reader_.offset()) + " " + visit(Line{}, *record) + "\n";
   return true;
 }
 

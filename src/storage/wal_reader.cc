@@ -80,9 +80,7 @@ WalReader::WalReader(port::Files& files, std::string directory, std::vector<Segm
 }
 
 port::StorageStatus WalReader::load() {
-  port::StorageResult<SegmentWindow> window = SegmentWindow::open(*files_, path_in(directory_, file_name(segment())));
-  if (!window) return window.error();
-  window_ = std::move(window).value();
+  window_ = TRY(SegmentWindow::open(*files_, path_in(directory_, file_name(segment()))));
   offset_ = 0;
   ordinal_ = 0;
   batch_begin_ = 0;
@@ -106,7 +104,7 @@ port::StorageResult<std::optional<Record>> WalReader::finish() {
 
 port::StorageResult<std::optional<Record>> WalReader::read_next() {
   if (!window_) {
-    if (const port::StorageStatus status = load(); !status) return status.error();
+    TRY(load());
   }
   if (is_zero(window_->view(offset_, sizeof(LengthWord)))) {
     if (ordinal_ < head_records) return judge("the segment's head is incomplete");

@@ -25,10 +25,9 @@ std::optional<Segment> parse_segment_name(std::string_view name) {
 }
 
 port::StorageResult<std::vector<Segment>> list_segments(port::Files& files, std::string_view directory) {
-  const port::StorageResult<std::vector<std::string>> names = files.list(directory);
-  if (!names) return names.error();
+  const std::vector<std::string> names = TRY(files.list(directory));
   std::vector<Segment> segments;
-  for (const std::string& name : names.value()) {
+  for (const std::string& name : names) {
     const std::optional<Segment> segment = parse_segment_name(name);
     if (!segment) continue;
     if (!segments.empty() && segment->sequence != segments.back().sequence + 1) {

@@ -27,7 +27,7 @@ template <typename Write>
 port::StorageStatus write_complete(port::Files& files, const std::string& name, Write&& write) {
   const std::string part = name + ".part";
   const auto remove_part = [&] { return files.exists(part) ? files.remove(part) : Done{}; };
-  if (const port::StorageStatus status = remove_part(); !status) return status;
+  TRY(remove_part());
   const auto file = files.open(part, port::OpenMode::create);
   port::StorageStatus status = file ? write(*file.value()) : file.error();
   if (status) status = file.value()->sync();

@@ -54,9 +54,8 @@ StorageStatus transfer(const std::string& path, bool is_upload) {
 
 StorageStatus list_files(const Operands& operands, bool as_json) {
   const auto files = PosixFiles::open_existing(operands[0]);
-  const auto names = files ? files.value()->list("") : files.error();
-  if (!names) return names.error();
-  for (const std::string& name : names.value()) {
+  const auto names = TRY(files ? files.value()->list("") : files.error());
+  for (const std::string& name : names) {
     std::error_code error;
     const std::uintmax_t size = fs::file_size(files.value()->full_path(name), error);
     print(as_json, {(error ? "-" : std::to_string(size)) + "\t" + name + "\n",
@@ -93,7 +92,7 @@ StorageStatus show_authentication(const Operands& operands, bool as_json) {
     if (key != row_keys::auth || image.take(Table::state, key, value)) return Done{};
     return StorageError{path + " is damaged"};
   });
-  if (const auto status = recorder::EngineReader().find(path, keys, take, Table::state); !status) return status;
+  TRY(recorder::EngineReader().find(path, keys, take, Table::state));
   const bool is_on = image.applier->accounts().is_enabled();
   print(as_json,
         {is_on ? "Authentication is on.\n" : "Authentication is off.\n", JsonText().flag("authentication", is_on)});
@@ -104,18 +103,16 @@ StorageStatus replace_data(const Operands& operands, bool as_json) {
   const fs::path path(operands[0]);
   const std::string name = path.filename();
   const std::string restored = name + ".restoring";
-  const auto opened = PosixFiles::open_existing(path.has_parent_path() ? path.parent_path() : ".");
-  if (!opened) return opened.error();
-  PosixFiles& parent = *opened.value();
+  const auto opened = TRY(PosixFiles::open_existing(path.has_parent_path() ? path.parent_path() : "."));
+  PosixFiles& parent = *opened;
   if (!parent.exists(restored + "/" + std::string(storage::identity_path)))
     return StorageError{parent.full_path(restored) + " holds no member"};
-  const auto locked = PosixFiles::open_exclusively(path);
-  if (!locked) return locked.error();
+  const auto locked = TRY(PosixFiles::open_exclusively(path));
   std::string former;
   for (int number = 1; former.empty() || parent.exists(former); ++number)
     former = name + ".former-" + std::to_string(number);
   StorageStatus status = parent.rename(name, former);
-  if (!status) return status;
+  TRY(status);
   const std::string kept = parent.full_path(former);
   print(as_json, {"The former data is kept in " + kept + "\n", JsonText().string("kept", kept)});
   status = parent.rename(restored, name);
@@ -138,10 +135,8 @@ StorageStatus keep_trace(const Operands& operands) {
   const auto is_partial = [](const std::string& name) { return name.contains(".partial-"); };
   for (int idle_rounds = 0; idle_rounds < idle_rounds_max; ::usleep(100'000)) {
     if (ring.value()->exists("kept-signal")) return Done{};
-    const auto names = ring.value()->list("");
-    if (!names) return names.error();
-    const bool is_copying =
-        std::ranges::any_of(names.value(), is_partial) && PosixFiles::is_locked(operands[1] + "/lock");
+    const auto names = TRY(ring.value()->list(""));
+    const bool is_copying = std::ranges::any_of(names, is_partial) && PosixFiles::is_locked(operands[1] + "/lock");
     idle_rounds = is_copying ? 0 : idle_rounds + 1;
   }
   return StorageError{"the member has not kept its trace", "see its log"};

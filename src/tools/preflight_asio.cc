@@ -87,7 +87,7 @@ class Preflight {
     if (!configuration_.new_cluster_mistake.empty() && configuration_.starts_new_cluster &&
         !storage::PosixFiles::open_existing(configuration_.data_dir + "/member"))
       return configuration_.new_cluster_mistake;
-    if (const auto status = server::check_new_directories(configuration_); !status) return status;
+    TRY(server::check_new_directories(configuration_));
     for (const std::string& path : configuration_.log.files) {
       if (const auto status = server::check_writable(path); !status) return "--log-outputs: " + status.error();
     }
@@ -103,8 +103,7 @@ class Preflight {
     server::Configuration without_files = configuration_;
     without_files.keeps_state = false;
     server::LogPosix silent(loop_, {});
-    if (const auto made = server::encryption_of(without_files, loop_, {loop_, network_, silent}); !made)
-      return made.error();
+    TRY(server::encryption_of(without_files, loop_, {loop_, network_, silent}));
     return server::check_certificates(configuration_, notes_);
   }
 

@@ -29,11 +29,11 @@ class Redactor {
   explicit Redactor(port::Files& to) : to_(to) {}
 
   Printed run(const std::string& from) {
-    if (const auto status = pass(from); !status) return status.error();
+    TRY(pass(from));
     if (needed_build_)
       return StorageError{"the trace does not replay with this build", "use " + recorder::build_text(*needed_build_)};
     redaction_.decide();
-    if (const auto status = pass(from); !status) return status.error();
+    TRY(pass(from));
     if (files_ == 0) return StorageError{from + " has no usable anchor"};
     const std::size_t hashes = redaction_.password_hashes();
     const std::string rest = "Replaced " + std::to_string(hashes) +
@@ -49,16 +49,14 @@ class Redactor {
 
  private:
   StorageStatus pass(const std::string& from) {
-    const auto opened = recorder::Playback::open(from, {.redaction = &redaction_});
-    if (!opened) return opened.error();
-    recorder::Playback& playback = *opened.value();
+    const auto opened = TRY(recorder::Playback::open(from, {.redaction = &redaction_}));
+    recorder::Playback& playback = *opened;
     std::string shown;
     for (Found found = playback.next(); found != Found::end; found = playback.next()) {
       if (playback.events() >= 100'000 && std::exchange(shown, playback.progress()) != playback.progress()) {
         std::fprintf(stderr, "%s %s\n", redaction_.is_decided() ? "writing" : "reading", shown.c_str());
       }
-      if (const auto status = redaction_.is_decided() ? write(found, playback) : learn(found, playback); !status)
-        return status;
+      TRY(redaction_.is_decided() ? write(found, playback) : learn(found, playback));
     }
     return Done{};
   }
@@ -97,7 +95,7 @@ class Redactor {
       writer_.add_turn(playback.turn().inputs, effects);
     }
     if (writer_.size() > (found == Found::turn ? 16'384U : 0U)) {
-      if (const auto status = file_.append(writer_.take_turns()); !status) return status;
+      TRY(file_.append(writer_.take_turns()));
     }
     if (found == Found::note) return file_.append({recorder::BlockKind::note, playback.text()});
     return found == Found::anchor ? begin_file(playback.head(), *playback.replica()) : Done{};
@@ -108,8 +106,8 @@ class Redactor {
     auto records = recorder::FileWriter::create(to_, recorder::numbered_name(files_, recorder::rows_suffix));
     if (!turns || !records) return turns ? records.error() : turns.error();
     recorder::RowsFile rows(std::move(records).value());
-    if (const auto status = recorder::visit_records(replica.store(), rows); !status) return status;
-    if (const auto status = rows.finish(); !status) return status;
+    TRY(recorder::visit_records(replica.store(), rows));
+    TRY(rows.finish());
     file_ = std::move(turns).value();
     head.continues = false;
     head.store_hash = replica.store().hash();
@@ -140,10 +138,9 @@ class Redactor {
 };
 
 Printed save_trace(const std::string& from, storage::PosixFiles& to) {
-  const auto trace = recorder::TraceDirectory::open(from);
-  if (!trace) return trace.error();
-  if (const auto status = trace.value().copy_turns(to); !status) return status.error();
-  if (const auto status = trace.value().copy_records(to); !status) return status.error();
+  const auto trace = TRY(recorder::TraceDirectory::open(from));
+  TRY(trace.copy_turns(to));
+  TRY(trace.copy_records(to));
   return Printout{
       "The copy has all keys, values and client addresses. 'metastore trace redact' replaces the last two.\n"};
 }
@@ -153,11 +150,10 @@ Printed copy_trace(const std::string& from, const std::string& to, bool redacts)
   if (std::filesystem::exists(to, error) && !std::filesystem::is_empty(to, error)) {
     return StorageError{to + " is not empty", "name a new directory for the copy (see 'metastore trace --help')"};
   }
-  const auto copy = recorder::NewDirectory::create(to);
-  if (!copy) return copy.error();
-  Printed printed = redacts ? Redactor(copy.value()->files()).run(from) : save_trace(from, copy.value()->files());
+  const auto copy = TRY(recorder::NewDirectory::create(to));
+  Printed printed = redacts ? Redactor(copy->files()).run(from) : save_trace(from, copy->files());
   if (!printed) return printed;
-  if (const auto status = copy.value()->complete(); !status) return status.error();
+  TRY(copy->complete());
   printed.value().text += "Replay it with: metastore-sim replay " + to + "\n";
   printed.value().json.string("directory", to).flag("redacted", redacts);
   return printed;

@@ -51,7 +51,7 @@ port::StorageResult<Contents> contents_of(port::Engine& engine) {
   Contents contents;
   for (const Table table : storage::tables) {
     Collector collector(table, contents);
-    if (const auto status = engine.read(table, collector); !status) return status.error();
+    TRY(engine.read(table, collector));
   }
   return contents;
 }

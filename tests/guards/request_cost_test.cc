@@ -104,9 +104,8 @@ class CountedFile final : public port::File {
 class CountedFiles final : public port::Files {
  public:
   port::StorageResult<std::unique_ptr<port::File>> open(std::string_view path, port::OpenMode mode) override {
-    auto file = files_.open(path, mode);
-    if (!file) return file.error();
-    return std::unique_ptr<port::File>(new CountedFile(std::move(file).value()));
+    auto file = TRY(files_.open(path, mode));
+    return std::unique_ptr<port::File>(new CountedFile(std::move(file)));
   }
   bool exists(std::string_view path) override { return files_.exists(path); }
   port::StorageResult<std::vector<std::string>> list(std::string_view path) override { return files_.list(path); }

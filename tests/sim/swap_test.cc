@@ -141,21 +141,18 @@ struct Disk {
 
   /// What a member does at its start.
   StorageResult<storage::Recovery> start() {
-    if (const StorageStatus status = backup::finish_swap(files); !status) return status.error();
+    TRY(backup::finish_swap(files));
     if (backup::belongs_to_etcd(files)) {
-      if (const auto converted = backup::convert(files, engines, DataId(77), options, nullptr); !converted) {
-        return converted.error();
-      }
+      TRY(backup::convert(files, engines, DataId(77), options, nullptr));
     }
     return storage::recover(files, engines, {}, {});
   }
 
   StorageStatus revert() {
-    if (const StorageStatus status = backup::finish_swap(files); !status) return status;
+    TRY(backup::finish_swap(files));
     if (backup::belongs_to_etcd(files)) return Done{};
-    auto member = backup::read_stopped_member(files, engines, nullptr);
-    if (!member) return member.error();
-    const auto suffix = backup::revert(files, std::move(member).value(), "3.5", nullptr);
+    auto member = TRY(backup::read_stopped_member(files, engines, nullptr));
+    const auto suffix = backup::revert(files, std::move(member), "3.5", nullptr);
     return suffix ? StorageStatus(Done{}) : suffix.error();
   }
 

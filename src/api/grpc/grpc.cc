@@ -89,9 +89,8 @@ std::optional<GrpcStatus> MessageReader::read(BytesView bytes, std::vector<Bytes
     if (prefix_[0] == 0) {
       messages.push_back(std::move(message_));
     } else {
-      const auto plain = gunzip(message_.view(), message_bytes_max_);
-      if (!plain) return plain.error();
-      messages.push_back(Bytes::copy_of(plain.value()));
+      const auto plain = TRY(gunzip(message_.view(), message_bytes_max_));
+      messages.push_back(Bytes::copy_of(plain));
     }
     clear();
   }

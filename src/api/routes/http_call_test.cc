@@ -20,11 +20,10 @@ namespace {
 /// `json` after its way to protobuf and back, or the error.
 std::string round_trip(kv::Method method, std::string_view json) {
   const MessageType& type = rpc_type(method).request;
-  const auto message = take_json_message(type, json);
-  if (!message) return message.error();
+  const auto message = TRY(take_json_message(type, json));
   std::string out;
   JsonWriter writer(type);
-  writer.add(message.value().view());
+  writer.add(message.view());
   while (writer.has_input()) writer.write(out, out.size() + 1);
   writer.end(out);
   return out;

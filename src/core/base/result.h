@@ -52,4 +52,13 @@ using Status = Result<Done, E>;
 
 }  // namespace metastore
 
+/// The value of a Result. If it has an error, the calling function returns that instead. Use it only as a statement, or
+/// as the whole right side of an initialization or an assignment.
+#define TRY(...)                                                \
+  __extension__({                                               \
+    auto&& tried_result = (__VA_ARGS__);                        \
+    if (!tried_result) return tried_result.error();             \
+    std::forward<decltype(tried_result)>(tried_result).value(); \
+  })
+
 #endif  // METASTORE_CORE_BASE_RESULT_H_

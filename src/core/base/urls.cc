@@ -145,9 +145,8 @@ std::vector<std::string_view> parts_of(std::string_view list) {
 Result<std::vector<Url>, std::string> parse_urls(std::string_view list) {
   std::vector<Url> urls;
   for (const std::string_view text : parts_of(list)) {
-    Result<Url, std::string> url = parse_url(text);
-    if (!url) return url.error();
-    urls.push_back(std::move(url).value());
+    Url url = TRY(parse_url(text));
+    urls.push_back(std::move(url));
   }
   return urls;
 }

@@ -21,7 +21,7 @@ constexpr std::uint64_t any_work_bytes = UINT64_MAX / 2;
 
 Result<Revision> revision_to_read(const mvcc::Store& store, const RangeRequest& request) {
   if (request.revision <= 0) return store.current_revision();
-  if (const Status<> readable = store.check_readable(Revision(request.revision)); !readable) return readable.error();
+  TRY(store.check_readable(Revision(request.revision)));
   return Revision(request.revision);
 }
 
@@ -33,9 +33,8 @@ Applier::~Applier() = default;
 Result<Bytes> Applier::read(const Request& request, const Header& header, Instant now, std::uint64_t record_bytes_max) {
   if (const auto* asked = get_if<RangeRequest>(&request.body())) {
     ASSERT(asked->range.is_single());
-    const Result<Revision> revision = revision_to_read(store_, *asked);
-    if (!revision) return revision.error();
-    const mvcc::Record record = store_.get(asked->range.key, revision.value());
+    const Revision revision = TRY(revision_to_read(store_, *asked));
+    const mvcc::Record record = store_.get(asked->range.key, revision);
     const bool is_shown = record && !asked->count_only && passes(*asked, record);
     if (is_shown && record.size() > record_bytes_max) return ErrorCode::reply_too_large;
     counts_.add(*asked);
@@ -103,13 +102,11 @@ Result<Answer> Applier::list(const Request& request, const Header& header) {
     return execution.take_answer(header);
   }
   const auto& range = get_as<RangeRequest>(request.body());
-  const Result<Revision> revision = revision_to_read(store_, range);
-  if (!revision) return revision.error();
+  const Revision revision = TRY(revision_to_read(store_, range));
   counts_.add(range);
   std::vector<AnswerItem> items;
-  items.push_back({.of = AnswerItem::Of::range,
-                   .revision = store_.current_revision(),
-                   .listing = Listing(range, revision.value())});
+  items.push_back(
+      {.of = AnswerItem::Of::range, .revision = store_.current_revision(), .listing = Listing(range, revision)});
   return Answer(header, std::move(items), request.method() == Method::range_stream);
 }
 

@@ -56,7 +56,7 @@ void write_auth_fields(Out& out, const auth::Accounts& accounts, const AuthReque
 Result<LogLine> apply_auth(auth::Accounts& accounts, auth::Tokens& tokens, const AuthRequest& request, Instant now) {
   const auto logged = [&](const Status<>& status, std::string_view message,
                           LogLevel level = LogLevel::info) -> Result<LogLine> {
-    if (!status) return status.error();
+    TRY(status);
     return LogLine{level, message, logged_fields(request)};
   };
   const auto revoking_tokens = [&](const Status<>& status) {

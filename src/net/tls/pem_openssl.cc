@@ -29,7 +29,7 @@ Status<std::string> read_key_file(const std::string& path, std::string& content)
 }
 
 Status<std::string> read_pem_file(const std::string& path, std::string& pem) {
-  if (const Status<std::string> status = read_key_file(path, pem); !status) return status;
+  TRY(read_key_file(path, pem));
   // As in Go, the bytes between the blocks may be in any encoding.
   std::optional<std::string> decoded = decode_saved_text(pem);
   if (!decoded) return path + " is not valid UTF-16; save it as UTF-8";

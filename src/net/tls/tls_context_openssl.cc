@@ -35,9 +35,7 @@ std::string last_error() {
 
 Status<std::string> use_certificate(SSL_CTX& context, const std::string& pem, const std::string& path,
                                     const std::string& key_pem, const std::string& key_path) {
-  const auto certificates = certificates_in(pem, path);
-  if (!certificates) return certificates.error();
-  const std::vector<Certificate>& chain = certificates.value();
+  const std::vector<Certificate> chain = TRY(certificates_in(pem, path));
   if (SSL_CTX_use_certificate(&context, chain.front().get()) != 1) return path + ": " + last_error();
   for (std::size_t i = 1; i < chain.size(); ++i) {
     if (SSL_CTX_add1_chain_cert(&context, chain[i].get()) != 1) return path + ": " + last_error();
@@ -65,9 +63,8 @@ Status<std::string> use_authorities(SSL_CTX& context, const TlsSettings& setting
     SSL_CTX_set_default_verify_paths(&context);
     return Done{};
   }
-  const auto authorities = certificates_in(pem, settings.authorities_file);
-  if (!authorities) return authorities.error();
-  for (const Certificate& authority : authorities.value()) {
+  const auto authorities = TRY(certificates_in(pem, settings.authorities_file));
+  for (const Certificate& authority : authorities) {
     if (const Flaw flaw = flaw_in_form(*authority)) {
       return settings.authorities_file + ": x509: " + std::string(*flaw) + " (" + describe(*authority) + ")";
     }
@@ -205,7 +202,7 @@ Result<TlsContext::Files, std::string> TlsContext::read(const TlsSettings& setti
         read_pem_file(settings.client_key_file, files.client_key),
         read_pem_file(settings.authorities_file, files.authorities),
         read_pem_file(settings.revocations_file, files.revocations)}) {
-    if (!status) return status.error();
+    TRY(status);
   }
   if (!settings.generated.empty()) files.certificate = files.key = settings.generated;
   return files;
@@ -220,8 +217,8 @@ Result<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(const Tl
   for (SSL_CTX* context : contexts) {
     SSL_CTX_set_min_proto_version(context, version_of(settings.version_min));
     SSL_CTX_set_max_proto_version(context, version_of(settings.version_max));
-    if (const auto status = use_ciphers(*context, settings.cipher_suites); !status) return status.error();
-    if (const auto status = use_authorities(*context, settings, files.authorities); !status) return status.error();
+    TRY(use_ciphers(*context, settings.cipher_suites));
+    TRY(use_authorities(*context, settings, files.authorities));
     const bool has_other = context == made->client_ && !settings.client_certificate_file.empty();
     if (!settings.has_certificate() && !has_other) continue;
     const auto status =
@@ -229,7 +226,7 @@ Result<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(const Tl
             ? use_certificate(*context, files.client_certificate, settings.client_certificate_file, files.client_key,
                               settings.client_key_file)
             : use_certificate(*context, files.certificate, settings.certificate_file, files.key, settings.key_file);
-    if (!status) return status.error();
+    TRY(status);
   }
   for (SSL_CTX* context : contexts) SSL_CTX_set_cert_verify_callback(context, on_certificates, made.get());
   SSL_CTX_set_verify(made->client_, settings.trusts_any_server ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, nullptr);
@@ -240,18 +237,15 @@ Result<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(const Tl
     }
   }
   if (!settings.revocations_file.empty()) {
-    auto revocations = Revocations::read(files.revocations, settings.revocations_file);
-    if (!revocations) return revocations.error();
-    made->revocations_ = std::move(revocations).value();
+    made->revocations_ = TRY(Revocations::read(files.revocations, settings.revocations_file));
   }
   made->generation_ = generation;
   for (const auto& [kind, pem] :
        {std::pair("server", &files.certificate), std::pair("client", &files.client_certificate),
         std::pair("ca", &files.authorities)}) {
     if (pem->empty()) continue;
-    const auto certificates = certificates_in(*pem, kind);
-    if (!certificates) return certificates.error();
-    made->expiries_.push_back({kind, first_expiry(certificates.value())});
+    const auto certificates = TRY(certificates_in(*pem, kind));
+    made->expiries_.push_back({kind, first_expiry(certificates)});
   }
   return std::shared_ptr<const TlsContext>(made);
 }
@@ -315,12 +309,10 @@ AddressVerdict TlsContext::judge_address(ssl_st* ssl, std::string_view address) 
 
 Result<std::unique_ptr<TlsContexts>, std::string> TlsContexts::open(const TlsSettings& settings) {
   std::unique_ptr<TlsContexts> contexts(new TlsContexts(settings));
-  auto files = TlsContext::read(settings);
-  if (!files) return files.error();
-  auto context = TlsContext::make(settings, files.value());
-  if (!context) return context.error();
-  contexts->files_ = std::move(files).value();
-  contexts->context_ = std::move(context).value();
+  auto files = TRY(TlsContext::read(settings));
+  auto context = TRY(TlsContext::make(settings, files));
+  contexts->files_ = std::move(files);
+  contexts->context_ = std::move(context);
   return contexts;
 }
 

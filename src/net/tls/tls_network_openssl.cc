@@ -211,9 +211,8 @@ std::unique_ptr<port::Connection> TlsNetwork::open(std::unique_ptr<port::Connect
 TlsNetwork::Listening TlsNetwork::listen_for(std::string_view host, int port, port::Acceptor& acceptor,
                                              bool accepts_plain) {
   auto listener = std::make_unique<Listener>(*this, acceptor, accepts_plain);
-  auto raw = ports_.network.listen(host, port, *listener);
-  if (!raw) return raw.error();
-  listener->listen_with(std::move(raw).value());
+  auto raw = TRY(ports_.network.listen(host, port, *listener));
+  listener->listen_with(std::move(raw));
   return std::unique_ptr<port::Listener>(std::move(listener));
 }
 

@@ -33,9 +33,8 @@ Status<CallFailure> BlockingClient::connect(port::Network& network, Duration tim
 }
 
 Result<Bytes, CallFailure> BlockingClient::call(std::string_view path, BytesView request, Duration timeout) {
-  const auto results = call_all(path, {Bytes::copy_of(request)}, timeout);
-  if (!results) return results.error();
-  const api::CallResult& result = results.value().front();
+  const auto results = TRY(call_all(path, {Bytes::copy_of(request)}, timeout));
+  const api::CallResult& result = results.front();
   if (result.code != StatusCode::ok) return CallFailure{result.code, result.text};
   return result.message;
 }

@@ -32,28 +32,26 @@ class Registration {
       : client_(loop, endpoint), plan_(plan), log_(log), prefix_("/_etcd/registry/" + plan.token) {}
 
   Result<std::string, CallFailure> run(port::Network& network, const std::string& id, const std::string& entry) {
-    if (const auto connected = client_.connect(network, plan_.dial_timeout); !connected) return connected.error();
-    if (const auto known = authenticate(); !known) return known.error();
-    const auto size = cluster_size();
-    if (!size) return size.error();
+    TRY(client_.connect(network, plan_.dial_timeout));
+    TRY(authenticate());
+    const auto size = TRY(cluster_size());
     const std::string key = prefix_ + "/members/" + id;
     for (Duration timeout = plan_.request_timeout;;) {
-      const auto listed = first_members(size.value(), timeout);
-      if (!listed) return listed.error();
-      const auto& members = listed.value().kvs();
+      const auto listed = TRY(first_members(size, timeout));
+      const auto& members = listed.kvs();
       const auto self =
           std::find_if(members.begin(), members.end(), [&](const auto& member) { return member.key() == key; });
-      const bool is_full = members.size() >= size.value();
+      const bool is_full = members.size() >= size;
       if (is_full && self == members.end()) return mistake("cluster is full; add this member with 'member add'");
-      if (is_full) return list_of_members(listed.value());
+      if (is_full) return list_of_members(listed);
       if (self == members.end() || self->value() != entry) {
-        if (const auto registered = put(key, entry); !registered) return registered.error();
+        TRY(put(key, entry));
         continue;
       }
       log_.log({{LogLevel::info,
                  "waiting for peers from discovery service",
-                 {{"clusterSize", size.value()}, {"found-peers", std::int64_t{members.size()}}}}});
-      if (const auto waited = await_change(listed.value().header().revision()); !waited) return waited.error();
+                 {{"clusterSize", size}, {"found-peers", std::int64_t{members.size()}}}}});
+      TRY(await_change(listed.header().revision()));
       // The next read also tells whether the server is still there.
       timeout = plan_.keepalive_timeout;
     }
@@ -63,10 +61,9 @@ class Registration {
   template <typename Response>
   Result<Response, CallFailure> call(const std::string& method, const google::protobuf::MessageLite& request,
                                      Duration timeout) {
-    const auto bytes = client_.call("/etcdserverpb." + method, request.SerializeAsString(), timeout);
-    if (!bytes) return bytes.error();
+    const auto bytes = TRY(client_.call("/etcdserverpb." + method, request.SerializeAsString(), timeout));
     Response response;
-    if (!response.ParseFromString(std::string(bytes.value().view()))) return mistake("the answer is not of etcd's API");
+    if (!response.ParseFromString(std::string(bytes.view()))) return mistake("the answer is not of etcd's API");
     return response;
   }
 
@@ -84,11 +81,10 @@ class Registration {
   Result<std::int64_t, CallFailure> cluster_size() {
     etcdserverpb::RangeRequest request;
     request.set_key(prefix_ + "/_config/size");
-    const auto response = call<etcdserverpb::RangeResponse>("KV/Range", request, plan_.request_timeout);
-    if (!response) return response.error();
+    const auto response = TRY(call<etcdserverpb::RangeResponse>("KV/Range", request, plan_.request_timeout));
     const std::string remedy = "; put the number of members into " + request.key();
-    if (response.value().kvs().empty()) return mistake("size key not found" + remedy);
-    const std::int64_t size = to_integer<std::int64_t>(trimmed(response.value().kvs(0).value())).value_or(0);
+    if (response.kvs().empty()) return mistake("size key not found" + remedy);
+    const std::int64_t size = to_integer<std::int64_t>(trimmed(response.kvs(0).value())).value_or(0);
     if (size <= 0) return mistake("size key is bad" + remedy);
     return size;
   }

@@ -276,7 +276,7 @@ Result<Limits, std::string> limits_of(const Flags& flags, const FeatureGates& ga
   const Duration silence = std::max(flags.raft_read_timeout, flags.raft_write_timeout);
   limits.peer_silence_ms =
       static_cast<std::uint64_t>(std::clamp(silence, peer_silence_min, peer_silence_max).milliseconds());
-  if (const Verdict verdict = set_limits(flags.limits, limits); !verdict) return verdict.error();
+  TRY(set_limits(flags.limits, limits));
   if (limits.memory_bytes_max < memory_bytes_min) return std::string("--memory-limit must be at least 32MiB");
   return limits;
 }
@@ -289,17 +289,12 @@ Verdict read_bootstrap_flags(const Flags& flags, Configuration& configuration) {
     configuration.has_bootstrap_flags = true;
     return verdict;
   }
-  const auto urls = urls_of("initial-advertise-peer-urls", flags.initial_advertise_peer_urls);
-  if (!urls) return urls.error();
+  TRY(urls_of("initial-advertise-peer-urls", flags.initial_advertise_peer_urls));
   configuration.advertise_peer_urls = stored_urls(flags.initial_advertise_peer_urls);
-  const auto discovery = discovery_plan_of(flags);
-  if (!discovery) return discovery.error();
-  configuration.discovery = discovery.value();
+  configuration.discovery = TRY(discovery_plan_of(flags));
   configuration.cluster_token = flags.discovery_token.empty() ? flags.initial_cluster_token : flags.discovery_token;
   configuration.starts_new_cluster = flags.initial_cluster_state == "new";
-  auto members = initial_cluster_of(flags, configuration.advertise_peer_urls);
-  if (!members) return members.error();
-  configuration.initial_cluster = std::move(members).value();
+  configuration.initial_cluster = TRY(initial_cluster_of(flags, configuration.advertise_peer_urls));
   if (flags.initial_cluster_state != "new" && flags.initial_cluster_state != "existing") {
     return "--initial-cluster-state must be 'new' or 'existing' (set to '" + flags.initial_cluster_state + "')";
   }
@@ -341,38 +336,36 @@ Verdict read_listen_flags(const Flags& flags, Configuration& configuration) {
        {check_ports(clients, clients), check_ports(metrics, metrics), check_ports(metrics, clients),
         check_ports(peers, peers), check_ports(peers, clients), check_ports(peers, metrics), check_ports(http, http),
         check_ports(http, clients), check_ports(http, metrics), check_ports(http, peers)}) {
-    if (!verdict) return verdict.error();
+    TRY(verdict);
   }
   std::vector<Url> client_urls = clients.urls;
   client_urls.insert(client_urls.end(), http.urls.begin(), http.urls.end());
   const bool serves_tls =
       std::ranges::any_of(client_urls, &Url::is_encrypted) || std::ranges::any_of(metrics.urls, &Url::is_encrypted);
   // As in etcd, the flags for clients are neither checked nor used unless a URL needs them.
-  const auto client_tls = serves_tls ? client_tls_of(flags) : TlsPlan();
-  if (!client_tls) return client_tls.error();
-  const auto peer_tls = peer_tls_of(flags, peers.urls);
-  if (!peer_tls) return peer_tls.error();
+  const auto client_tls = TRY(serves_tls ? client_tls_of(flags) : TlsPlan());
+  const auto peer_tls = TRY(peer_tls_of(flags, peers.urls));
   for (const Verdict& verdict :
-       {check_certificate(client_tls.value(), client_urls,
+       {check_certificate(client_tls, client_urls,
                           "TLS key/cert (--cert-file, --key-file) must be provided for client urls with HTTPS scheme"),
-        check_certificate(client_tls.value(), metrics.urls,
+        check_certificate(client_tls, metrics.urls,
                           "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url"),
-        check_certificate(peer_tls.value(), peers.urls,
+        check_certificate(peer_tls, peers.urls,
                           "TLS key/cert (--peer-cert-file, --peer-key-file) must be provided for peer urls with HTTPS "
                           "scheme")}) {
-    if (!verdict) return verdict.error();
+    TRY(verdict);
   }
   const std::vector<std::string> unsafe = tls_warnings(flags, client_urls, peers.urls);
   configuration.listen_client_urls = clients.urls;
   configuration.listen_client_http_urls = http.urls;
   configuration.listen_metrics_urls = metrics.urls;
   configuration.listen_peer_urls = peers.urls;
-  configuration.client_tls = client_tls.value();
-  configuration.peer_tls = peer_tls.value();
+  configuration.client_tls = client_tls;
+  configuration.peer_tls = peer_tls;
   configuration.self_signed_years = std::max<std::uint64_t>(flags.self_signed_cert_validity, 1);
   configuration.warnings.insert(configuration.warnings.end(), unsafe.begin(), unsafe.end());
   if (flags.auto_rejoin &&
-      !(peer_tls.value().settings.demands_certificate && std::ranges::all_of(peers.urls, &Url::is_encrypted))) {
+      !(peer_tls.settings.demands_certificate && std::ranges::all_of(peers.urls, &Url::is_encrypted))) {
     configuration.warnings.emplace_back(
         "--auto-rejoin without peer certificates: any program at a stopped member's URL gets all data; use https peer "
         "URLs and --peer-trusted-ca-file");
@@ -382,13 +375,11 @@ Verdict read_listen_flags(const Flags& flags, Configuration& configuration) {
 
 /// What the replica is told, except for its limits and the flags of tuning_flags.h and auth_flags.h.
 Verdict read_replica_flags(const Flags& flags, Config& config, std::vector<std::string>& warnings) {
-  const auto client_urls = urls_of("advertise-client-urls", flags.advertise_client_urls);
-  if (!client_urls) return client_urls.error();
-  const auto retention = retention_of(flags, warnings);
-  if (!retention) return retention.error();
+  TRY(urls_of("advertise-client-urls", flags.advertise_client_urls));
+  const auto retention = TRY(retention_of(flags, warnings));
   config.name = flags.name;
   config.client_urls = stored_urls(flags.advertise_client_urls);
-  config.retention = retention.value();
+  config.retention = retention;
   config.heartbeat_interval = Duration::milliseconds(static_cast<std::int64_t>(flags.heartbeat_interval));
   config.election_timeout = Duration::milliseconds(static_cast<std::int64_t>(flags.election_timeout));
   config.pre_vote = flags.pre_vote;
@@ -404,20 +395,16 @@ Verdict read_replica_flags(const Flags& flags, Config& config, std::vector<std::
 
 Verdict read_member_flags(const Flags& flags, std::uint64_t memory_bytes, Configuration& configuration) {
   MemberOptions& member = configuration.member;
-  if (const Verdict verdict = read_replica_flags(flags, member.config, configuration.warnings); !verdict)
-    return verdict;
-  const auto tuning = tuning_of(flags, member.config, configuration.warnings);
-  if (!tuning) return tuning.error();
-  const auto limits = limits_of(flags, tuning.value().gates, memory_bytes, configuration.warnings);
-  if (!limits) return limits.error();
-  const auto auth = auth_of(flags, configuration.warnings);
-  if (!auth) return auth.error();
-  configuration.auth = auth.value();
-  member.config.limits = limits.value();
+  TRY(read_replica_flags(flags, member.config, configuration.warnings));
+  const auto tuning = TRY(tuning_of(flags, member.config, configuration.warnings));
+  const auto limits = TRY(limits_of(flags, tuning.gates, memory_bytes, configuration.warnings));
+  const auto auth = TRY(auth_of(flags, configuration.warnings));
+  configuration.auth = auth;
+  member.config.limits = limits;
   member.follows_cgroup = (flags.memory_limit.empty() || cli::parse_size(flags.memory_limit) == 0U) &&
                           !flags.limits.contains("memory_bytes_max");
-  member.config.compaction_pause = compaction_pause_of(flags, limits.value());
-  member.config.token_ttl = auth.value().token_ttl;
+  member.config.compaction_pause = compaction_pause_of(flags, limits);
+  member.config.token_ttl = auth.token_ttl;
   member.forces_new_cluster = flags.force_new_cluster;
   if (!flags.force_new_cluster_bump_amount.empty()) {
     member.forced_bump = to_integer<std::int64_t>(flags.force_new_cluster_bump_amount).value_or(-1);
@@ -425,7 +412,7 @@ Verdict read_member_flags(const Flags& flags, std::uint64_t memory_bytes, Config
       return "--force-new-cluster-bump-amount must be a number from 0 to " + std::to_string(mvcc::raised_revision_max);
     }
   }
-  member.sessions = {.limits = limits.value(),
+  member.sessions = {.limits = limits,
                      .keepalive_min_time = flags.grpc_keepalive_min_time,
                      .keepalive_interval = flags.grpc_keepalive_interval,
                      .keepalive_timeout = flags.grpc_keepalive_timeout,
@@ -441,19 +428,17 @@ Verdict read_member_flags(const Flags& flags, std::uint64_t memory_bytes, Config
   if (flags.console && !flags.enable_grpc_gateway) {
     configuration.warnings.emplace_back("--console is ignored: the page needs --enable-grpc-gateway");
   }
-  member.logins = {flags.client_cert_auth, auth.value().token_ttl};
+  member.logins = {flags.client_cert_auth, auth.token_ttl};
   if (flags.metrics == "extensive") member.metrics_detail = MetricsDetail::extensive;
-  member.tuning = tuning.value();
+  member.tuning = tuning;
   member.tuning.logs_all_requests = configuration.log.level == LogLevel::debug;
   return Done{};
 }
 
 /// Like configure(); the error is a sentence.
 Result<Configuration, std::string> interpret(const Flags& typed, std::uint64_t memory_bytes, DefaultHost default_host) {
-  const Result<Flags, std::string> expanded = without_short_form(typed);
-  if (!expanded) return expanded.error();
-  Flags flags = expanded.value();
-  if (const Verdict verdict = obey_former_flags(flags); !verdict) return verdict.error();
+  Flags flags = TRY(without_short_form(typed));
+  TRY(obey_former_flags(flags));
   replace_idle_values(flags);
   if (!flags.given.contains("data-dir")) flags.data_dir = flags.name + ".metastore";
   if (!is_utf8(flags.name)) return std::string("--name has bytes that are no UTF-8");
@@ -461,7 +446,7 @@ Result<Configuration, std::string> interpret(const Flags& typed, std::uint64_t m
   set_default_urls(flags, default_host);
   for (const Verdict& verdict : {check_timing(flags), check_limits(flags), check_engine(flags), check_choices(flags),
                                  check_absent(flags, cli::Absence::refused)}) {
-    if (!verdict) return verdict.error();
+    TRY(verdict);
   }
   if (flags.trace_retention != Duration() && flags.trace_retention < Duration::seconds(1))
     return std::string("--trace-retention must be at least 1s, or 0 for no limit");
@@ -471,8 +456,7 @@ Result<Configuration, std::string> interpret(const Flags& typed, std::uint64_t m
   if (flags.given.contains("listen-client-urls") && !flags.given.contains("advertise-client-urls")) {
     return std::string("--advertise-client-urls is required when --listen-client-urls is set explicitly");
   }
-  const auto log = log_plan_of(flags);
-  if (!log) return log.error();
+  const auto log = TRY(log_plan_of(flags));
   Configuration configuration{
       .data_dir = flags.data_dir,
       .wal_dir = flags.wal_dir,
@@ -485,15 +469,15 @@ Result<Configuration, std::string> interpret(const Flags& typed, std::uint64_t m
       .locks_memory = flags.memory_mlock,
       .syncs = !flags.unsafe_no_fsync,
       .discards_v2_keys = flags.discard_v2_keys,
-      .log = log.value(),
-      .warnings = warnings_of(flags, log.value()),
+      .log = log,
+      .warnings = warnings_of(flags, log),
   };
-  if (const Verdict verdict = read_member_flags(flags, memory_bytes, configuration); !verdict) return verdict.error();
-  if (const Verdict verdict = read_listen_flags(flags, configuration); !verdict) return verdict.error();
+  TRY(read_member_flags(flags, memory_bytes, configuration));
+  TRY(read_listen_flags(flags, configuration));
   if (const Verdict verdict = read_bootstrap_flags(flags, configuration); !verdict) {
     configuration.bootstrap_mistake = with_lines(verdict.error(), flags);
   }
-  if (const Verdict verdict = check_dropped_settings(flags, configuration); !verdict) return verdict.error();
+  TRY(check_dropped_settings(flags, configuration));
   // Deviates: etcd takes the default, although a script has probably lost its variable.
   if (configuration.keeps_state && flags.data_dir.empty())
     return std::string("--data-dir is empty; give a directory, or leave the flag out");

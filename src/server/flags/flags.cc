@@ -27,9 +27,7 @@ Flags::Flags() {
 }
 
 Complaint Flags::set(const cli::FlagRow& row, std::string_view text) {
-  const auto parsed = cli::parse_value(row.kind, text);
-  if (!parsed) return parsed.error();
-  const std::uint64_t bits = parsed.value();
+  const std::uint64_t bits = TRY(cli::parse_value(row.kind, text));
   const cli::FlagRow* next = cli::member_flags().data();
 #define METASTORE_SET_FIELD(kind, field, ...) \
   if (next++ == &row) set_field(field, text, bits);

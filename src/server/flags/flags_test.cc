@@ -27,10 +27,9 @@ std::string complaint(const Exit& exit) { return exit.to_stderr.substr(0, exit.t
 
 /// Why a first start with these flags is refused.
 Exit refusal_of(const Flags& flags) {
-  const Result<Configuration, Exit> configuration = configure(flags);
-  if (!configuration) return configuration.error();
-  REQUIRE_FALSE(configuration.value().bootstrap_mistake.empty());
-  return bad_configuration(configuration.value().bootstrap_mistake);
+  const Configuration configuration = TRY(configure(flags));
+  REQUIRE_FALSE(configuration.bootstrap_mistake.empty());
+  return bad_configuration(configuration.bootstrap_mistake);
 }
 
 TEST_CASE("flags have Go's syntax, and the last repetition counts") {

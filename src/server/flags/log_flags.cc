@@ -54,9 +54,8 @@ Result<LogPlan, std::string> log_plan_of(const Flags& flags) {
   if (flags.log_format != "json" && flags.log_format != "console") {
     return "--log-format must be 'json' or 'console' (set to '" + flags.log_format + "')";
   }
-  const auto level = parse_level(flags.log_level);
-  if (!level) return level.error();
-  LogPlan plan{.level = level.value(), .format = flags.log_format == "json" ? LogFormat::json : LogFormat::console};
+  const auto level = TRY(parse_level(flags.log_level));
+  LogPlan plan{.level = level, .format = flags.log_format == "json" ? LogFormat::json : LogFormat::console};
   std::set<std::string_view> outputs;
   for (const std::string_view output : parts_of(flags.log_outputs))
     outputs.insert(output.empty() || output == "default" ? "stderr" : output);

@@ -47,7 +47,7 @@ Result<TlsPlan, std::string> plan_of(const Flags& flags, std::string_view prefix
   for (const auto& status : {check_pair(own, settings.certificate_file, settings.key_file),
                              check_pair(own + "client-", settings.client_certificate_file, settings.client_key_file),
                              read_versions(flags, settings)}) {
-    if (!status) return status.error();
+    TRY(status);
   }
   if (!settings.common_names.empty() && !settings.hosts.empty()) {
     const std::string side = own.empty() ? "client-" : own;

@@ -12,9 +12,8 @@ namespace metastore::server {
 namespace {
 
 Result<Configuration, Exit> configured_with(const std::vector<std::string_view>& arguments) {
-  const auto flags = parse_flags(arguments, {});
-  if (!flags) return flags.error();
-  return configure(flags.value());
+  const auto flags = TRY(parse_flags(arguments, {}));
+  return configure(flags);
 }
 
 std::string mistake_of(const std::vector<std::string_view>& arguments) {

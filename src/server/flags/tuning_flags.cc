@@ -74,7 +74,7 @@ Result<Tuning, std::string> tuning_of(const Flags& flags, Config& config, std::v
       .slow_request = or_default(&Flags::warning_unary_request_duration),
       .heaviest_metrics = flags.metrics_heaviest,
       .local_address = gates.set_member_local_addr ? first_outer_address(flags.initial_advertise_peer_urls) : ""};
-  if (const auto status = read_archive_flags(flags, tuning); !status) return status.error();
+  TRY(read_archive_flags(flags, tuning));
   if (flags.io_threads != "auto") {
     const auto count = cli::parse_value(cli::ValueKind::number, flags.io_threads);
     if (!count || count.value() > 64) return std::string("--io-threads must be auto, or a number from 0 to 64");

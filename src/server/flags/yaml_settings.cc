@@ -104,12 +104,11 @@ struct YamlWalk {
     }
     for (const yaml_node_t* item : items) {
       if (item->type != YAML_SCALAR_NODE) {
-        if (auto added = add(*item, {setting.key, {}, setting.line}); !added) return added;
+        TRY(add(*item, {setting.key, {}, setting.line}));
         continue;
       }
-      const auto text = scalar_of(*item);
-      if (!text) return text.error();
-      setting.value += (setting.value.empty() ? "" : ",") + std::string(text.value());
+      const auto text = TRY(scalar_of(*item));
+      setting.value += (setting.value.empty() ? "" : ",") + std::string(text);
     }
     if (setting.value.empty() && setting.key != "initial-root-password-file") return Done{};
     if (setting.key.empty()) return setting.about("expected settings of the form 'name: value'");
@@ -121,13 +120,11 @@ struct YamlWalk {
     // The key << merges other maps into this one. They come first, so that this map's own keys override them.
     for (const bool merges : {true, false}) {
       for (const yaml_node_pair_t& pair : std::span(map.data.mapping.pairs.start, map.data.mapping.pairs.top)) {
-        const auto name = scalar_of(node_at(pair.key));
-        if (!name) return name.error();
-        if ((name.value() == "<<") != merges) continue;
+        const auto name = TRY(scalar_of(node_at(pair.key)));
+        if ((name == "<<") != merges) continue;
         std::string key = outer;
-        if (!merges) key += (outer.empty() ? "" : ".") + lower_case(trimmed(name.value()));
-        if (auto added = add(node_at(pair.value), {key, {}, node_at(pair.key).start_mark.line + 1}); !added)
-          return added;
+        if (!merges) key += (outer.empty() ? "" : ".") + lower_case(trimmed(name));
+        TRY(add(node_at(pair.value), {key, {}, node_at(pair.key).start_mark.line + 1}));
       }
     }
     return Done{};
@@ -142,13 +139,13 @@ struct YamlWalk {
 
 Result<std::vector<YamlSetting>, std::string> yaml_settings(std::string_view text) {
   if (text.empty()) return std::vector<YamlSetting>();
-  if (const auto checked = YamlParser(text).check(); !checked) return checked.error();
+  TRY(YamlParser(text).check());
   YamlWalk walk;
-  if (const auto loaded = YamlParser(text).load(walk.document); !loaded) return loaded.error();
+  TRY(YamlParser(text).load(walk.document));
   const yaml_node_t* root = yaml_document_get_root_node(&walk.document);
   const Status<std::string> added = root == nullptr ? Done{} : walk.add(*root, {.line = root->start_mark.line + 1});
   yaml_document_delete(&walk.document);
-  if (!added) return added.error();
+  TRY(added);
   return std::move(walk.settings);
 }
 

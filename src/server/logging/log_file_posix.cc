@@ -103,7 +103,7 @@ std::string tidy_backups(const fs::path& path, const LogRotation& rotation, Wall
         if (::unlink(form.c_str()) != 0 && errno != ENOENT) return cannot("remove", form);
       }
     } else if (rotation.compresses && !is_interrupted && fs::exists(backup, error)) {
-      if (const auto compressed = compress_backup(backup, is_interrupted); !compressed) return compressed.error();
+      TRY(compress_backup(backup, is_interrupted));
     }
     --left;
   }

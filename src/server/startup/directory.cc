@@ -45,10 +45,9 @@ std::uint64_t size_of(port::Files& files, std::string_view path) {
 StorageResult<storage::Metadata> read_metadata(port::Files& files) {
   for (const std::string& name : names_in(files, storage::wal_directory)) {
     if (!storage::parse_segment_name(name)) continue;
-    const auto file = files.open(storage::path_in(storage::wal_directory, name), port::OpenMode::read);
-    if (!file) return file.error();
+    const auto file = TRY(files.open(storage::path_in(storage::wal_directory, name), port::OpenMode::read));
     std::string head(128, '\0');
-    if (const auto size = file.value()->read_at(0, head); !size) return size.error();
+    TRY(file->read_at(0, head));
     const auto chain = storage::decode_frame(head);
     if (!chain) continue;
     const auto frame = storage::decode_frame(BytesView(head).substr(chain.value().size));
@@ -61,22 +60,19 @@ StorageResult<storage::Metadata> read_metadata(port::Files& files) {
 StorageResult<Promise> read_promise(port::Files& files) {
   for (const std::string_view path : {rejoining_path, founding_path}) {
     if (!files.exists(path)) continue;
-    const StorageResult<std::string> text = storage::read_file(files, path);
-    if (!text) return text.error();
+    const std::string text = TRY(storage::read_file(files, path));
     // Without its data id, the process merely asks for one more replacement.
-    return Promise{storage::decode_identity(text.value()).value_or(storage::Identity()).data_id,
-                   path == rejoining_path};
+    return Promise{storage::decode_identity(text).value_or(storage::Identity()).data_id, path == rejoining_path};
   }
   return Promise();
 }
 
 /// Fills in `owner`. Errors: the identity or the log is damaged or gone.
 StorageResult<bool> find_member(port::Files& files, net::PeerIdentity& owner) {
-  const StorageResult<storage::Metadata> metadata = read_metadata(files);
-  if (!metadata) return metadata.error();
+  const storage::Metadata metadata = TRY(read_metadata(files));
   const auto read = storage::read_identity(files);
   const storage::Identity identity = read ? read.value().value_or(storage::Identity()) : storage::Identity();
-  owner = {metadata.value().member_id, metadata.value().cluster_id, identity.data_id, identity.incarnation};
+  owner = {metadata.member_id, metadata.cluster_id, identity.data_id, identity.incarnation};
   if (!read) return read.error();
   StorageResult<bool> has_log = storage::holds_member(files);
   const bool has_run = identity.incarnation.has_started() || files.exists(storage::engine_directory);
@@ -96,11 +92,10 @@ StorageError marked_as_second_cluster() {
 
 StorageResult<DirectoryState> read_directory(port::Files& files, bool rejoins) {
   using enum DirectoryState::Kind;
-  if (const StorageStatus status = rejoins ? backup::finish_swap(files) : Done{}; !status) return status.error();
+  TRY(rejoins ? backup::finish_swap(files) : Done{});
   // An unreadable directory must not pass for an empty one.
-  const auto names = files.exists("member") ? files.list("member") : std::vector<std::string>();
-  if (!names) return names.error();
-  for (const std::string& name : names.value()) {
+  const auto names = TRY(files.exists("member") ? files.list("member") : std::vector<std::string>());
+  for (const std::string& name : names) {
     if (!files.exists("member/" + name)) return StorageError{"cannot reach member/" + name + " in the data directory"};
   }
   net::PeerIdentity owner;
@@ -108,9 +103,8 @@ StorageResult<DirectoryState> read_directory(port::Files& files, bool rejoins) {
   if (!has_member && has_member.error().kind != StorageError::Kind::damage) return has_member.error();
   if (!has_member) return DirectoryState{damaged, has_member.error(), owner};
   if (!has_member.value()) {
-    const StorageResult<Promise> promise = read_promise(files);
-    if (!promise) return promise.error();
-    return DirectoryState{.promise = promise.value()};
+    const Promise promise = TRY(read_promise(files));
+    return DirectoryState{.promise = promise};
   }
   if (files.exists(storage::outdated_path)) return DirectoryState{outdated, port::outdated_error(), owner};
   if (files.exists(storage::second_cluster_path))
@@ -146,11 +140,10 @@ StorageStatus check_room(port::Files& files, DirectoryState::Kind kind) {
                         "Replace it, or remove member/*.damaged-*", StorageError::Kind::damage, '.'};
   }
   const std::uint64_t needed = first_files_bytes + size_of(files, storage::engine_file);
-  const StorageResult<std::uint64_t> free = files.free_bytes("");
-  if (!free) return free.error();
-  if (free.value() >= needed) return Done{};
+  const std::uint64_t free = TRY(files.free_bytes(""));
+  if (free >= needed) return Done{};
   return StorageError{"a replacement member needs " + std::to_string(needed) +
-                          " free bytes in the data directory, which has " + std::to_string(free.value()),
+                          " free bytes in the data directory, which has " + std::to_string(free),
                       "make room, or move the former files to another disk"};
 }
 
@@ -158,8 +151,8 @@ StorageStatus check_permissions(port::Files& files) {
   for (const std::string_view directory : {std::string_view("member"), storage::wal_directory}) {
     if (!files.exists(directory)) continue;
     const std::string probe = storage::path_in(directory, "probe.tmp");
-    if (const StorageStatus status = storage::write_file(files, probe, "?"); !status) return status;
-    if (const StorageStatus status = files.remove(probe); !status) return status;
+    TRY(storage::write_file(files, probe, "?"));
+    TRY(files.remove(probe));
   }
   return Done{};
 }
@@ -174,15 +167,15 @@ StorageStatus write_promise(port::Files& files, const Promise& promise) {
 
 StorageStatus drop_promise(port::Files& files) {
   for (const std::string_view path : {founding_path, rejoining_path}) {
-    if (const StorageStatus status = files.exists(path) ? files.remove(path) : Done{}; !status) return status;
+    TRY(files.exists(path) ? files.remove(path) : Done{});
   }
   return files.sync_directory("");
 }
 
 StorageResult<std::string> put_member_aside(port::Files& files, DirectoryState::Kind kind) {
-  if (const StorageStatus status = storage::make_member_directories(files); !status) return status.error();
+  TRY(storage::make_member_directories(files));
   backup::FileSwap swap(files, kind_names[static_cast<std::size_t>(kind)]);
-  if (const StorageStatus status = swap.put_log_aside(); !status) return status.error();
+  TRY(swap.put_log_aside());
   for (const std::string_view path : storage::mark_paths) swap.put_aside(path);
   for (const std::string_view path :
        {storage::identity_path, storage::engine_directory, storage::default_trace_directory})

@@ -27,9 +27,8 @@ constexpr int handshake_workers = 2;
 /// Returns the certificate and key in `directory`, because clients may have remembered them. If there are none, it
 /// stores `fresh` there.
 port::StorageResult<std::string> keep_self_signed(const std::string& directory, const std::string& fresh) {
-  const auto opened = storage::PosixFiles::open_or_create(directory);
-  if (!opened) return opened.error();
-  port::Files& files = *opened.value();
+  const auto opened = TRY(storage::PosixFiles::open_or_create(directory));
+  port::Files& files = *opened;
   if (files.exists("cert.pem") && files.exists("key.pem")) {
     const auto certificate = storage::read_file(files, "cert.pem");
     const auto key = storage::read_file(files, "key.pem");
@@ -39,7 +38,7 @@ port::StorageResult<std::string> keep_self_signed(const std::string& directory, 
   const std::size_t key_at = fresh.find("-----BEGIN PRIVATE KEY");
   port::StorageStatus status = storage::write_atomically(files, "key.pem", fresh.substr(key_at));
   if (status) status = storage::write_atomically(files, "cert.pem", fresh.substr(0, key_at));
-  if (!status) return status.error();
+  TRY(status);
   return fresh;
 }
 
@@ -61,12 +60,11 @@ Result<std::unique_ptr<net::TlsNetwork>, std::string> encrypt(TlsPlan plan, cons
       plan.settings.generated = kept.value();
     }
   }
-  auto contexts = net::TlsContexts::open(plan.settings);
-  if (!contexts) return contexts.error();
+  auto contexts = TRY(net::TlsContexts::open(plan.settings));
   std::vector<std::unique_ptr<port::Worker>> workers;
   for (int i = 0; i < handshake_workers; ++i)
     workers.push_back(std::make_unique<net::WorkerAsio>(loop, "tls-handshake"));
-  auto network = std::make_unique<net::TlsNetwork>(std::move(contexts).value(), ports, std::move(workers), refusal);
+  auto network = std::make_unique<net::TlsNetwork>(std::move(contexts), ports, std::move(workers), refusal);
   network->yield_to(loop.sockets());
   return network;
 }
@@ -96,16 +94,15 @@ Result<Encryption, std::string> encryption_of(const Configuration& configuration
   for (const auto* urls : {&configuration.listen_client_http_urls, &configuration.listen_metrics_urls}) {
     client_urls.insert(client_urls.end(), urls->begin(), urls->end());
   }
-  auto client_tls = encrypt(configuration.client_tls, client_urls, fixtures.empty() ? "" : fixtures + "client",
-                            configuration.self_signed_years, loop, ports, "rejected connection on client endpoint");
-  if (!client_tls) return client_tls.error();
-  if (client_tls.value() != nullptr) client_tls.value()->fit_into(configuration.member.config.limits.memory_bytes_max);
+  auto client_tls =
+      TRY(encrypt(configuration.client_tls, client_urls, fixtures.empty() ? "" : fixtures + "client",
+                  configuration.self_signed_years, loop, ports, "rejected connection on client endpoint"));
+  if (client_tls != nullptr) client_tls->fit_into(configuration.member.config.limits.memory_bytes_max);
   TlsPlan peer_plan = configuration.peer_tls;
   peer_plan.settings.serves_http2 = false;
-  auto peer_tls = encrypt(peer_plan, configuration.listen_peer_urls, fixtures.empty() ? "" : fixtures + "peer",
-                          configuration.self_signed_years, loop, ports, "rejected connection on peer endpoint");
-  if (!peer_tls) return peer_tls.error();
-  return Encryption{std::move(client_tls).value(), std::move(peer_tls).value()};
+  auto peer_tls = TRY(encrypt(peer_plan, configuration.listen_peer_urls, fixtures.empty() ? "" : fixtures + "peer",
+                              configuration.self_signed_years, loop, ports, "rejected connection on peer endpoint"));
+  return Encryption{std::move(client_tls), std::move(peer_tls)};
 }
 
 void set_addresses(const Configuration& configuration, const Encryption& encryption, MemberOptions& options) {
@@ -119,15 +116,13 @@ Result<Configuration, std::string> discover(const Configuration& configuration, 
                                             const net::TlsPorts& ports) {
   const DiscoveryPlan& plan = configuration.discovery;
   if (!plan.is_wanted()) return configuration;
-  const auto tls = encrypt({plan.tls}, plan.endpoints, {}, 0, loop, ports, "rejected a discovery endpoint");
-  if (!tls) return tls.error();
+  const auto tls = TRY(encrypt({plan.tls}, plan.endpoints, {}, 0, loop, ports, "rejected a discovery endpoint"));
   const std::vector<std::string>& urls = configuration.advertise_peer_urls;
-  const auto found = plan.token.empty() ? discover_by_dns(loop, ports.logger, plan, urls)
-                                        : discover_by_token(loop, {ports.network, tls.value().get()}, ports.logger,
-                                                            plan, configuration.member.config.name, urls);
-  if (!found) return found.error();
-  ports.logger.log({{LogLevel::info, "discovery joined cluster successfully", {{"cluster", found.value().members}}}});
-  return with_members(configuration, found.value().members, found.value().self);
+  const auto found = TRY(plan.token.empty() ? discover_by_dns(loop, ports.logger, plan, urls)
+                                            : discover_by_token(loop, {ports.network, tls.get()}, ports.logger, plan,
+                                                                configuration.member.config.name, urls));
+  ports.logger.log({{LogLevel::info, "discovery joined cluster successfully", {{"cluster", found.members}}}});
+  return with_members(configuration, found.members, found.self);
 }
 
 void await_own_urls(Configuration& configuration, port::Logger& progress) {

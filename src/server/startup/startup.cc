@@ -208,7 +208,7 @@ Status<Decision> Startup::prepare(const Decision& decision) {
     if (status && (!has_data_id || is_spent))
       status = draw_data_id(true, directory_.kind == DirectoryState::Kind::empty && !has_run);
   }
-  if (!status) return status;
+  TRY(status);
   const MemberOptions::NewCluster cluster = new_cluster_of(flags_);
   const bool is_empty = answers_as_empty({flags_, directory_, answers_});
   port_->answer_as({cluster.self, is_empty ? cluster.cluster : ClusterId(), promise.data_id});

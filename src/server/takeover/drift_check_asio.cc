@@ -127,9 +127,7 @@ class DriftCheck {
     // These restrict clients, not servers.
     settings.common_names.clear();
     settings.hosts.clear();
-    auto encryption = encryption_of(caller, loop_, {loop_, network_, silent_});
-    if (!encryption) return encryption.error();
-    encryption_ = std::move(encryption).value();
+    encryption_ = TRY(encryption_of(caller, loop_, {loop_, network_, silent_}));
     return Done{};
   }
 
@@ -183,11 +181,9 @@ class DriftCheck {
   }
 
   Status<std::string> find_members() {
-    if (const auto status = open_tls(); !status) return status;
+    TRY(open_tls());
     if (!conversion_.committed) {
-      auto listed = members_of_running_etcd();
-      if (!listed) return listed.error();
-      conversion_.members = std::move(listed).value();
+      conversion_.members = TRY(members_of_running_etcd());
     }
     for (const Member& member : conversion_.members) {
       // Names need not be unique, and `etcdctl member remove` takes the id.

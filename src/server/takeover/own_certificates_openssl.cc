@@ -26,7 +26,7 @@ Result<std::vector<net::Certificate>, std::string> read_certificates(const std::
                                                                      std::vector<std::string>& notes) {
   if (path.empty()) return std::vector<net::Certificate>();
   std::string content;
-  if (const auto status = net::read_pem_file(path, content); !status) return status.error();
+  TRY(net::read_pem_file(path, content));
   auto all = net::certificates_in(content, path);
   if (!all) return all;
   for (const net::Certificate& one : all.value()) {
@@ -41,22 +41,20 @@ Result<std::vector<net::Certificate>, std::string> read_certificates(const std::
 Status<std::string> check_own_certificates(const net::TlsSettings& settings, std::vector<std::string>& notes) {
   std::vector<net::Certificate> own;
   for (const std::string& path : {settings.certificate_file, settings.client_certificate_file}) {
-    auto chain = read_certificates(path, notes);
-    if (!chain) return chain.error();
-    for (net::Certificate& certificate : chain.value()) {
+    auto chain = TRY(read_certificates(path, notes));
+    for (net::Certificate& certificate : chain) {
       if (has_weak_key(certificate)) return weakness(path, *certificate);
       own.push_back(std::move(certificate));
     }
   }
-  const auto authorities = read_certificates(settings.authorities_file, notes);
-  if (!authorities) return authorities.error();
-  for (const net::Certificate& authority : authorities.value()) {
+  const auto authorities = TRY(read_certificates(settings.authorities_file, notes));
+  for (const net::Certificate& authority : authorities) {
     if (!has_weak_key(authority)) continue;
     const auto is_issued = [&](const net::Certificate& one) {
       return X509_check_issued(authority.get(), one.get()) == X509_V_OK;
     };
     std::string sentence = weakness(settings.authorities_file, *authority);
-    if (std::ranges::any_of(own, is_issued) || std::ranges::all_of(authorities.value(), has_weak_key)) return sentence;
+    if (std::ranges::any_of(own, is_issued) || std::ranges::all_of(authorities, has_weak_key)) return sentence;
     notes.push_back(sentence + ", if it is in use.");
   }
   return Done{};

@@ -52,14 +52,13 @@ class ConversionJob final : private port::Job, private port::Logger {
 
   port::StorageResult<backup::Conversion> convert() {
     backup::FileSwap swap(ports_.files, "etcd");
-    auto staged = backup::stage_conversion(ports_.files, ports_.engines, swap, data_id_, options_, this);
-    if (!staged) return staged;
+    auto staged = TRY(backup::stage_conversion(ports_.files, ports_.engines, swap, data_id_, options_, this));
     log({{LogLevel::info, "comparing the data of the members", {}}});
-    const DriftVerdict drift = check_drift(configuration_, staged.value());
+    const DriftVerdict drift = check_drift(configuration_, staged);
     if (drift.refusal) return backup::abandon_conversion(swap, {*drift.refusal});
-    std::vector<std::string>& notes = staged.value().notes;
+    std::vector<std::string>& notes = staged.notes;
     notes.insert(notes.end(), drift.warnings.begin(), drift.warnings.end());
-    return backup::commit_conversion(swap, std::move(staged).value());
+    return backup::commit_conversion(swap, std::move(staged));
   }
 
   void run() override { result_ = convert(); }
@@ -102,17 +101,15 @@ Result<backup::Conversion, std::string> convert_while_alive(const Configuration&
                                                             const TakeoverPorts& ports) {
   const std::string database = ports.files.full_path(storage::etcd_database);
   if (storage::PosixFiles::is_locked(database)) return database + " is in use; stop etcd first";
-  const auto encryption = encryption_of(configuration, ports.loop, {ports.loop, ports.network, ports.logger});
-  if (!encryption) return encryption.error();
+  const auto encryption = TRY(encryption_of(configuration, ports.loop, {ports.loop, ports.network, ports.logger}));
   std::vector<std::string> notes;
-  if (const auto status = check_certificates(configuration, notes); !status) return status.error();
+  TRY(check_certificates(configuration, notes));
   for (const std::string& note : notes)
     ports.logger.log({{LogLevel::warn, "check the certificates", {{"warning", note}}}});
   MemberOptions options = configuration.member;
-  set_addresses(configuration, encryption.value(), options);
+  set_addresses(configuration, encryption, options);
   AbsentMember absent(options.sessions, ports.loop);
-  const auto listeners = listen_everywhere(options, ports.network, absent.pages());
-  if (!listeners) return listeners.error();
+  const auto listeners = TRY(listen_everywhere(options, ports.network, absent.pages()));
   ports.logger.log({{LogLevel::info, "converting etcd's data directory", {{"data-dir", configuration.data_dir}}}});
   auto conversion = ConversionJob(configuration, ports).execute();
   if (!conversion) return conversion.error().message();

@@ -36,7 +36,7 @@ Status<std::string> check_renamable(const std::string& path) {
 }
 
 Status<std::string> check_directory(const std::string& path) {
-  if (const auto status = check_writable(path + "/."); !status) return status.error();
+  TRY(check_writable(path + "/."));
   // The files of a conversion, the segments of the log, and the flight recorder's ring.
   constexpr unsigned files_min = 64;
   struct statvfs space{};
@@ -87,14 +87,14 @@ Status<std::string> check_layout(const Configuration& configuration, storage::Po
   for (const std::string& directory :
        {configuration.data_dir, files.full_path("member"), files.full_path(storage::wal_directory),
         files.full_path(storage::engine_directory), configuration.trace_bytes > 0 ? configuration.trace_dir : ""}) {
-    if (const auto status = directory.empty() ? Done{} : check_directory(directory); !status) return status.error();
+    TRY(directory.empty() ? Done{} : check_directory(directory));
   }
   if (files.exists(storage::wal_directory)) {
     const auto names = files.list(storage::wal_directory);
     if (!names) return names.error().message();
     for (const std::string& name : names.value()) {
       const std::string path = files.full_path(storage::path_in(storage::wal_directory, name));
-      if (const auto status = name.ends_with(".wal") ? check_renamable(path) : Done{}; !status) return status.error();
+      TRY(name.ends_with(".wal") ? check_renamable(path) : Done{});
     }
   }
   return check_renamable(files.full_path(backup::snap_path));
@@ -120,7 +120,7 @@ Status<std::string> check_certificates(const Configuration& configuration, std::
   for (const auto& [plan, urls] : {std::pair(&configuration.client_tls, &configuration.listen_client_urls),
                                    {&configuration.peer_tls, &configuration.listen_peer_urls}}) {
     if (std::ranges::none_of(*urls, &Url::is_encrypted)) continue;
-    if (const auto status = check_own_certificates(plan->settings, notes); !status) return status.error();
+    TRY(check_own_certificates(plan->settings, notes));
   }
   return Done{};
 }

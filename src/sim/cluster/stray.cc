@@ -22,9 +22,7 @@ Status<server::BootError> Stray::boot(server::MemberOptions options) {
                             .logger = *this,
                             .supervisor = *this};
   ports.crypto.workers.push_back(worker());
-  auto booted = server::LocalMember::boot(options, std::move(ports));
-  if (!booted) return booted.error();
-  member_ = std::move(booted).value();
+  member_ = TRY(server::LocalMember::boot(options, std::move(ports)));
   return Done{};
 }
 

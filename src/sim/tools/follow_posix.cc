@@ -30,16 +30,14 @@ volatile std::sig_atomic_t is_asked_to_stop = 0;
 /// Copies the files up to the current one. It begins one base earlier than it must, because the cause may lie there.
 port::StorageStatus copy_trace(const recorder::Playback& playback, const std::string& path) {
   const TraceDirectory& from = playback.directory();
-  auto bases = from.bases();
-  if (!bases) return bases.error();
-  std::erase_if(bases.value(), [&](recorder::FileRange files) { return files.last > playback.number(); });
-  const recorder::FileRange wanted{bases.value().size() < 2 ? 0 : bases.value().rbegin()[1].last, playback.number()};
-  const auto to = recorder::NewDirectory::create(path);
-  if (!to) return to.error();
+  auto bases = TRY(from.bases());
+  std::erase_if(bases, [&](recorder::FileRange files) { return files.last > playback.number(); });
+  const recorder::FileRange wanted{bases.size() < 2 ? 0 : bases.rbegin()[1].last, playback.number()};
+  const auto to = TRY(recorder::NewDirectory::create(path));
   // If the member erases records meanwhile, it has written a base by the end.
-  port::StorageStatus status = from.copy_records(to.value()->files());
-  if (status) status = from.copy_turns(to.value()->files(), wanted);
-  return status ? to.value()->complete() : status;
+  port::StorageStatus status = from.copy_records(to->files());
+  if (status) status = from.copy_turns(to->files(), wanted);
+  return status ? to->complete() : status;
 }
 
 /// The oracle that the last turn has violated.

@@ -70,13 +70,10 @@ class EngineSim final : public port::Engine {
 
   StorageStatus load() {
     if (!files_.exists(path_)) return Done{};
-    StorageResult<std::unique_ptr<port::File>> file = files_.open(path_, port::OpenMode::read_write);
-    if (!file) return file.error();
-    const StorageResult<std::uint64_t> size = file.value()->size();
-    if (!size) return size.error();
-    std::string bytes(size.value(), '\0');
-    const StorageResult<std::size_t> got = file.value()->read_at(0, bytes);
-    if (!got) return got.error();
+    std::unique_ptr<port::File> file = TRY(files_.open(path_, port::OpenMode::read_write));
+    const std::uint64_t size = TRY(file->size());
+    std::string bytes(size, '\0');
+    TRY(file->read_at(0, bytes));
     // Without rows the file ends after the slots.
     const BytesView all_rows = BytesView(bytes).substr(std::min<std::uint64_t>(rows_begin, bytes.size()));
     std::optional<Slot> newest;
@@ -93,11 +90,11 @@ class EngineSim final : public port::Engine {
     }
     if (!newest) return StorageError{path_ + " is damaged", {}, StorageError::Kind::damage};
     // LMDB writes and syncs its last page in one call, so a kill cannot come between the two.
-    if (const auto status = files_.is_synced(path_) ? Done{} : file.value()->sync(); !status) return status;
+    TRY(files_.is_synced(path_) ? Done{} : file->sync());
     tables_.clear();
     live_bytes_ = 0;
     change(rows);
-    file_ = std::move(file).value();
+    file_ = std::move(file);
     newest_ = *newest;
     ++counts_.reopened;
     return Done{};
@@ -125,7 +122,7 @@ class EngineSim final : public port::Engine {
   }
 
   StorageStatus fetch(std::span<port::RecordRead> reads, Lane lane) override {
-    if (const StorageStatus status = storage::fetch_rows(tables_[Table::records], reads); !status) return status;
+    TRY(storage::fetch_rows(tables_[Table::records], reads));
     const auto read = std::ranges::find_if(reads, &port::RecordRead::is_found);
     // The damage that a scan finds comes from read().
     if (read == reads.end() || lane == Lane::scan) return Done{};
@@ -138,26 +135,26 @@ class EngineSim final : public port::Engine {
 
   StorageResult<std::size_t> erase_some(BytesView erases, std::uint64_t bytes) override {
     const BytesView first = storage::first_erases(tables_[Table::records], erases, bytes);
-    if (const StorageStatus status = write({{}, Bytes::copy_of(first)}); !status) return status.error();
+    TRY(write({{}, Bytes::copy_of(first)}));
     return first.size();
   }
 
   StorageResult<std::optional<std::string>> defragment_some(std::uint64_t bytes, std::uint64_t) override {
     if (++defragment_calls_ < std::min(live_bytes_ / bytes, defragment_slices_max)) return std::optional<std::string>();
     defragment_calls_ = 0;
-    if (const StorageStatus status = write_anew(); !status) return status.error();
+    TRY(write_anew());
     return std::optional(std::string());
   }
 
   StorageResult<std::unique_ptr<port::Engine>> stage() override {
-    if (const StorageStatus status = drop_staged(); !status) return status.error();
+    TRY(drop_staged());
     return std::unique_ptr<port::Engine>(new EngineSim(files_, counts_, damage_, staged_path));
   }
 
   StorageResult<std::unique_ptr<port::Engine>> staged() override {
     if (!files_.exists(staged_path)) return std::unique_ptr<port::Engine>();
     auto engine = std::make_unique<EngineSim>(files_, counts_, damage_, staged_path);
-    if (const StorageStatus status = engine->load(); !status) return status.error();
+    TRY(engine->load());
     return std::unique_ptr<port::Engine>(std::move(engine));
   }
 
@@ -165,8 +162,8 @@ class EngineSim final : public port::Engine {
 
   StorageStatus install(std::unique_ptr<port::Engine> staged) override {
     staged.reset();
-    if (const StorageStatus status = files_.rename(staged_path, path_); !status) return status;
-    if (const StorageStatus status = files_.sync_directory(storage::engine_directory); !status) return status;
+    TRY(files_.rename(staged_path, path_));
+    TRY(files_.sync_directory(storage::engine_directory));
     ++counts_.installed;
     return load();
   }
@@ -186,8 +183,8 @@ class EngineSim final : public port::Engine {
   /// Writes the rows first, then the slots that make them valid.
   StorageStatus append(BytesView rows) {
     const BytesView row_parts[] = {rows};
-    if (const StorageStatus status = file_->write_at(newest_.end, row_parts); !status) return status;
-    if (const StorageStatus status = file_->sync(); !status) return status;
+    TRY(file_->write_at(newest_.end, row_parts));
+    TRY(file_->sync());
     ++newest_.sequence;
     newest_.end += rows.size();
     newest_.checksum = crc32c_extend(newest_.checksum, rows);
@@ -195,8 +192,8 @@ class EngineSim final : public port::Engine {
     const BytesView slot_parts[] = {slot};
     for (std::uint64_t i = 0; i < slots; ++i) {
       good_slot_ = (good_slot_ + 1) % slots;
-      if (const StorageStatus status = file_->write_at(good_slot_ * sector_bytes, slot_parts); !status) return status;
-      if (const StorageStatus status = file_->sync(); !status) return status;
+      TRY(file_->write_at(good_slot_ * sector_bytes, slot_parts));
+      TRY(file_->sync());
     }
     return Done{};
   }
@@ -209,14 +206,12 @@ class EngineSim final : public port::Engine {
     }
     const Bytes rows = writer.take();
     if (files_.exists(path_before)) {
-      if (const StorageStatus status = files_.remove(path_before); !status) return status;
+      TRY(files_.remove(path_before));
     }
-    StorageResult<std::unique_ptr<port::File>> file = files_.open(path_before, port::OpenMode::create);
-    if (!file) return file.error();
-    file_ = std::move(file).value();
+    file_ = TRY(files_.open(path_before, port::OpenMode::create));
     newest_ = {.sequence = newest_.sequence};
-    if (const StorageStatus status = append(rows.view()); !status) return status;
-    if (const StorageStatus status = files_.rename(path_before, path_); !status) return status;
+    TRY(append(rows.view()));
+    TRY(files_.rename(path_before, path_));
     return files_.sync_directory(storage::engine_directory);
   }
 
@@ -250,11 +245,11 @@ class EngineSim final : public port::Engine {
 }  // namespace
 
 StorageResult<std::unique_ptr<port::Engine>> EnginesSim::open() {
-  if (const StorageStatus status = files_.create_directory(storage::engine_directory); !status) return status.error();
-  if (const StorageStatus status = files_.sync_directory("member"); !status) return status.error();
+  TRY(files_.create_directory(storage::engine_directory));
+  TRY(files_.sync_directory("member"));
   damage_ = {};
   auto engine = std::make_unique<EngineSim>(files_, counts_, damage_, rows_path);
-  if (const StorageStatus status = engine->load(); !status) return status.error();
+  TRY(engine->load());
   return std::unique_ptr<port::Engine>(std::move(engine));
 }
 

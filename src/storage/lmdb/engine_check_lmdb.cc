@@ -135,9 +135,7 @@ class Inspector final : private port::RowVisitor {
   StorageStatus begin() {
     if (const int code = transaction_.begin(environment(), MDB_RDONLY); code != 0)
       return failed("read", environment().path(), code);
-    const StorageResult<Summary> format = rows().format();
-    if (!format) return format.error();
-    written = format.value();
+    written = TRY(rows().format());
     return Done{};
   }
 
@@ -159,14 +157,14 @@ class Inspector final : private port::RowVisitor {
       }
       return true;
     });
-    if (!status) return status.error();
+    TRY(status);
     return free;
   }
 
   /// Adds the rows from `first` on and before `end` to `found`. Empty keys exclude nothing.
   StorageStatus check_rows(Table table, const std::vector<bool>& free, BytesView first = {}, BytesView end = {}) {
     first_ = first;
-    if (const StorageStatus status = rows().read(table, found, written, *this, end); !status) return status;
+    TRY(rows().read(table, found, written, *this, end));
     return check_pages(file_.handles.of(table), free, first, end);
   }
 
@@ -230,7 +228,7 @@ StorageResult<Summary> check_records(const Opened& file, const std::vector<std::
     StorageStatus status = inspector.begin();
     if (status) status = inspector.check_rows(Table::records, free, first, end);
     if (status) status = inspector.check_pages(file.handles.parts, free, in_parts(first), in_parts(end));
-    if (!status) return status.error();
+    TRY(status);
     return inspector.found;
   };
   const std::size_t count = std::min(threads_max, results.size() / stretches_a_thread_min);
@@ -257,9 +255,8 @@ StorageResult<Summary> check_records(const Opened& file, const std::vector<std::
 }
 
 StorageResult<Opened> open_for_check(const std::string& path, unsigned flags) {
-  StorageResult<std::unique_ptr<Environment>> environment = Environment::open(path, checked_map_bytes, flags);
-  if (!environment) return environment.error();
-  Opened file{std::move(environment).value()};
+  std::unique_ptr<Environment> environment = TRY(Environment::open(path, checked_map_bytes, flags));
+  Opened file{std::move(environment)};
   ::mdb_env_set_assert(file.environment->get(), die_by_assertion);
   if (const int code = find_tables(file); code != 0) return failed("read", path, code);
   return file;
@@ -272,24 +269,18 @@ StorageStatus check(const std::string& path, CheckTime time) {
     return damaged(path, "it is empty");
   const std::size_t readers = time == CheckTime::at_boot ? readers_at_boot : readers_while_serving;
   const Stretches stretches = stretches_of(path);
-  const StorageResult<Opened> file =
-      open_for_check(path, MDB_RDONLY | MDB_NOTLS | (stretches.are_scattered ? MDB_NORDAHEAD : 0));
-  if (!file) return file.error();
-  Inspector inspector(file.value());
-  if (const StorageStatus status = inspector.begin(); !status) return status;
-  const StorageResult<std::vector<bool>> free = inspector.free_pages();
-  if (!free) return free.error();
-  const StorageResult<Summary> records =
-      check_records(file.value(), stretches.bounds, free.value(),
-                    stretches.are_scattered ? readers : readers / readers_a_processor, time);
-  if (!records) return records.error();
-  inspector.found = records.value();
+  const Opened file = TRY(open_for_check(path, MDB_RDONLY | MDB_NOTLS | (stretches.are_scattered ? MDB_NORDAHEAD : 0)));
+  Inspector inspector(file);
+  TRY(inspector.begin());
+  const std::vector<bool> free = TRY(inspector.free_pages());
+  inspector.found = TRY(check_records(file, stretches.bounds, free,
+                                      stretches.are_scattered ? readers : readers / readers_a_processor, time));
   inspector.found.has_outlines = inspector.found.has_outlines || inspector.written.has_outlines;
   for (const Table table : tables) {
     if (table == Table::records) continue;
-    if (const StorageStatus status = inspector.check_rows(table, free.value()); !status) return status;
+    TRY(inspector.check_rows(table, free));
   }
-  if (inspector.found == inspector.written) return inspector.check_pages(file.value().handles.format, free.value());
+  if (inspector.found == inspector.written) return inspector.check_pages(file.handles.format, free);
   return damaged(path, "its rows are not those that were written (" + std::to_string(inspector.found.items) +
                            " items of " + std::to_string(inspector.written.items) + ")");
 }

@@ -183,15 +183,14 @@ class EngineLmdb final : public port::Engine {
     auto engine = std::make_unique<EngineLmdb>(files, std::move(data_directory), name, options);
     StorageStatus status = options.checks_in_child ? check_in_child(engine->path_) : storage::check(engine->path_);
     if (status) status = engine->load();
-    if (!status) return status.error();
+    TRY(status);
     return std::unique_ptr<port::Engine>(std::move(engine));
   }
 
   /// Makes the tables of a new file durable, with a format row for empty tables.
   StorageStatus create() {
-    const StorageResult<Opened> opened = open();
-    if (!opened) return opened.error();
-    Writer writer(opened.value(), summary_);
+    const Opened opened = TRY(open());
+    Writer writer(opened, summary_);
     const int code = writer.write({});
     if (code != 0) return failed("write", path_, code);
     return Done{};
@@ -199,14 +198,11 @@ class EngineLmdb final : public port::Engine {
 
   /// Must be called once before an existing file is read or written.
   StorageStatus load() {
-    const StorageResult<Opened> opened = open();
-    if (!opened) return opened.error();
+    const Opened opened = TRY(open());
     Transaction transaction;
-    const int code = transaction.begin(*opened.value().environment, MDB_RDONLY);
+    const int code = transaction.begin(*opened.environment, MDB_RDONLY);
     if (code != 0) return failed("read", path_, code);
-    const StorageResult<Summary> summary = rows(opened.value(), transaction).format();
-    if (!summary) return summary.error();
-    summary_ = summary.value();
+    summary_ = TRY(rows(opened, transaction).format());
     on_changed();
     return readers_.open(path_, map_bytes_);
   }
@@ -214,12 +210,11 @@ class EngineLmdb final : public port::Engine {
   StorageStatus write(const Checkpoint& checkpoint) override {
     const Stopwatch stopwatch(write_took);
     if (copy_ != nullptr) keep_copy_if_room(page_overhead_factor * checkpoint.size_bytes());
-    const StorageResult<bool> is_written =
-        has_many_tombstones(checkpoint.rows.view(), options_.mapped_tombstone_bytes) ? write_mapped(checkpoint) : false;
-    if (!is_written) return is_written.error();
-    if (!is_written.value()) {
-      const StorageResult<std::size_t> written = write(checkpoint.rows.view(), checkpoint.messages, UINT64_MAX);
-      if (!written) return written.error();
+    const bool is_written =
+        TRY(has_many_tombstones(checkpoint.rows.view(), options_.mapped_tombstone_bytes) ? write_mapped(checkpoint)
+                                                                                         : false);
+    if (!is_written) {
+      TRY(write(checkpoint.rows.view(), checkpoint.messages, UINT64_MAX));
     }
     if (copy_ != nullptr) repeat_in_copy(whole_rows(checkpoint).view());
     return Done{};
@@ -273,19 +268,18 @@ class EngineLmdb final : public port::Engine {
       write_to_copy(slice.take());
       if (!is_whole && copy_->status) return std::optional<std::string>();
     }
-    StorageResult<std::string> failure = end_copy();
-    if (!failure) return failure.error();
-    return std::optional(std::move(failure).value());
+    std::string failure = TRY(end_copy());
+    return std::optional(std::move(failure));
   }
 
   StorageResult<std::unique_ptr<port::Engine>> stage() override {
-    if (const StorageStatus status = drop_staged(); !status) return status.error();
+    TRY(drop_staged());
     auto engine = std::make_unique<EngineLmdb>(files_, data_directory_, staged_file, options_);
     // No start reads the file before a later write has synced it (law 3).
     engine->options_.syncs = false;
-    if (const StorageStatus status = engine->create(); !status) return status.error();
+    TRY(engine->create());
     engine->options_.syncs = options_.syncs;
-    if (const StorageStatus status = files_.sync_directory(engine_directory); !status) return status.error();
+    TRY(files_.sync_directory(engine_directory));
     return std::unique_ptr<port::Engine>(std::move(engine));
   }
 
@@ -300,8 +294,8 @@ class EngineLmdb final : public port::Engine {
     staged.reset();
     // A defragmentation begins again.
     copy_.reset();
-    if (const StorageStatus status = files_.rename(staged_file, engine_file); !status) return status;
-    if (const StorageStatus status = files_.sync_directory(engine_directory); !status) return status;
+    TRY(files_.rename(staged_file, engine_file));
+    TRY(files_.sync_directory(engine_directory));
     map_bytes_ = map_bytes_for(size_of(path_));
     return load();
   }
@@ -314,19 +308,16 @@ class EngineLmdb final : public port::Engine {
   std::uint64_t file_bytes() override { return size_of(path_); }
 
   StorageResult<std::uint64_t> room_bytes() override {
-    const StorageResult<std::uint64_t> free = files_.free_bytes(engine_directory);
-    if (!free) return free.error();
-    return spare_bytes(free.value()) + left_of(file_bytes(), used_bytes_);
+    const std::uint64_t free = TRY(files_.free_bytes(engine_directory));
+    return spare_bytes(free) + left_of(file_bytes(), used_bytes_);
   }
 
   StorageResult<std::uint64_t> unused_bytes() override {
     // LMDB's figures do not show how full the pages are that compactions have left.
-    if (const StorageStatus status = records_bytes_ ? Done{} : read_and_measure(nullptr); !status)
-      return status.error();
-    const StorageResult<Opened> opened = open();
-    if (!opened) return opened.error();
+    TRY(records_bytes_ ? Done{} : read_and_measure(nullptr));
+    const Opened opened = TRY(open());
     Transaction transaction;
-    int code = transaction.begin(*opened.value().environment, MDB_RDONLY);
+    int code = transaction.begin(*opened.environment, MDB_RDONLY);
     std::uint64_t unused = file_bytes() - std::min(file_bytes(), *records_bytes_);
     const auto subtract = [&](MDB_dbi handle) {
       MDB_stat use{};
@@ -335,7 +326,7 @@ class EngineLmdb final : public port::Engine {
           unused, (use.ms_branch_pages + use.ms_leaf_pages + use.ms_overflow_pages) * use.ms_psize);
     };
     for (const Table table : tables) {
-      if (table != Table::records) subtract(opened.value().handles.of(table));
+      if (table != Table::records) subtract(opened.handles.of(table));
     }
     if (code != 0) return failed("read", path_, code);
     return unused;
@@ -356,12 +347,11 @@ class EngineLmdb final : public port::Engine {
   template <typename Work>
   StorageStatus in_transaction(Work work) const {
     // The kernel would read what lies around each page.
-    const StorageResult<Opened> opened = open(MDB_RDONLY | (summary_.has_outlines ? MDB_NORDAHEAD : 0));
-    if (!opened) return opened.error();
-    if (const StorageStatus status = check_unchanged(opened.value()); !status) return status;
+    const Opened opened = TRY(open(MDB_RDONLY | (summary_.has_outlines ? MDB_NORDAHEAD : 0)));
+    TRY(check_unchanged(opened));
     Transaction transaction;
-    const int code = transaction.begin(*opened.value().environment, MDB_RDONLY);
-    return code == 0 ? work(opened.value(), transaction) : failed("read", path_, code);
+    const int code = transaction.begin(*opened.environment, MDB_RDONLY);
+    return code == 0 ? work(opened, transaction) : failed("read", path_, code);
   }
 
   StorageStatus read_rows(Table table, port::RowVisitor& visitor) {
@@ -380,10 +370,9 @@ class EngineLmdb final : public port::Engine {
   }
 
   StorageStatus read_bump(port::RowVisitor& visitor) {
-    const StorageResult<std::vector<std::string>> names = files_.list(engine_directory);
-    if (!names) return names.error();
+    const std::vector<std::string> names = TRY(files_.list(engine_directory));
     Revision bump;
-    for (const std::string& name : names.value()) {
+    for (const std::string& name : names) {
       if (!name.starts_with(bump_prefix)) continue;
       std::int64_t number = 0;
       std::from_chars(name.data() + bump_prefix.size(), name.data() + name.size(), number);
@@ -422,14 +411,13 @@ class EngineLmdb final : public port::Engine {
 
   /// Whether `bytes` more can be written beside the copy, and leave the log its room.
   StorageStatus check_room(std::uint64_t bytes) {
-    const StorageResult<std::uint64_t> free = files_.free_bytes(engine_directory);
-    if (!free) return free.error();
+    const std::uint64_t free = TRY(files_.free_bytes(engine_directory));
     const std::uint64_t copied = size_of(full_path(file_before));
-    const std::uint64_t room = std::min<std::uint64_t>(free.value(), INT64_MAX) + copied;
+    const std::uint64_t room = std::min<std::uint64_t>(free, INT64_MAX) + copied;
     copy_->taken_bytes += left_of(std::exchange(copy_->room_bytes, room), room);
     // Checkpoints have taken about half of that space. They need no reserve, because each of them calls this first.
     const std::uint64_t reserve = reserve_while_borrowing(copy_->bytes, copy_->taken_bytes / 2);
-    if (bytes + reserve <= free.value()) return Done{};
+    if (bytes + reserve <= free) return Done{};
     const std::uint64_t needed = std::max(copy_->bytes, copied + bytes) + reserve;
     return StorageError{"the copy needs " + std::to_string((needed >> 20) + 1) + " MiB of free disk space, and " +
                         full_path(engine_directory) + " has " + std::to_string(room >> 20) + " MiB"};
@@ -468,12 +456,11 @@ class EngineLmdb final : public port::Engine {
   }
 
   StorageResult<std::uint64_t> count_records() const {
-    const StorageResult<Opened> opened = open();
-    if (!opened) return opened.error();
+    const Opened opened = TRY(open());
     Transaction transaction;
-    if (const int code = transaction.begin(*opened.value().environment, MDB_RDONLY); code != 0)
+    if (const int code = transaction.begin(*opened.environment, MDB_RDONLY); code != 0)
       return failed("read", path_, code);
-    return rows(opened.value(), transaction).count(Table::records);
+    return rows(opened, transaction).count(Table::records);
   }
 
   StorageStatus compare_with_copy() const {
@@ -499,7 +486,7 @@ class EngineLmdb final : public port::Engine {
     // entries that it lacks.
     status = files_.sync_directory(engine_directory);
     if (status) status = load();
-    if (!status) return status.error();
+    TRY(status);
     return std::string();
   }
 
@@ -512,9 +499,8 @@ class EngineLmdb final : public port::Engine {
   StorageResult<Opened> open(unsigned flags = 0) const { return open(flags, map_bytes_); }
   StorageResult<Opened> open(unsigned flags, std::uint64_t map_bytes) const {
     if (options_.is_read_only) flags |= MDB_RDONLY;
-    StorageResult<std::unique_ptr<Environment>> environment = Environment::open(path_, map_bytes, flags);
-    if (!environment) return environment.error();
-    Opened opened{.environment = std::move(environment).value()};
+    std::unique_ptr<Environment> environment = TRY(Environment::open(path_, map_bytes, flags));
+    Opened opened{.environment = std::move(environment)};
     if ((flags & MDB_RDONLY) != 0) {
       if (const int code = find_tables(opened); code != 0) return failed("open", path_, code);
       return opened;
@@ -548,9 +534,8 @@ class EngineLmdb final : public port::Engine {
     Transaction transaction;
     const int code = transaction.begin(*opened.environment, MDB_RDONLY);
     if (code != 0) return failed("read", path_, code);
-    const StorageResult<Summary> summary = rows(opened, transaction).format();
-    if (!summary) return summary.error();
-    if (summary.value() != summary_) return damaged(path_, "another process has written to it");
+    const Summary summary = TRY(rows(opened, transaction).format());
+    if (summary != summary_) return damaged(path_, "another process has written to it");
     return Done{};
   }
 
@@ -569,15 +554,14 @@ class EngineLmdb final : public port::Engine {
     int code = MDB_MAP_FULL;
     Revision bump;
     if (allocate_blocks(path_, used_bytes, room)) {
-      const StorageResult<Opened> opened = open(MDB_WRITEMAP | MDB_NORDAHEAD, room);
-      if (!opened) return opened.error();
-      if (const StorageStatus status = check_unchanged(opened.value()); !status) return status.error();
+      const Opened opened = TRY(open(MDB_WRITEMAP | MDB_NORDAHEAD, room));
+      TRY(check_unchanged(opened));
       on_changed();
-      Writer writer(opened.value(), summary_);
+      Writer writer(opened, summary_);
       code = writer.write(checkpoint.rows.view(), checkpoint.messages);
       if (code == 0) on_committed(writer);
       bump = writer.bump();
-      const Environment& environment = *opened.value().environment;
+      const Environment& environment = *opened.environment;
       MDB_envinfo info{};
       ASSERT(::mdb_env_info(environment.get(), &info) == 0);
       used_bytes = std::max<std::uint64_t>(used_bytes, (info.me_last_pgno + 1) * environment.page_bytes());
@@ -586,23 +570,21 @@ class EngineLmdb final : public port::Engine {
     if (::truncate(path_.c_str(), static_cast<off_t>(used_bytes)) != 0) return failed("write", path_, errno);
     if (code != 0) return false;
     map_bytes_ = std::max(map_bytes_, room);
-    if (const StorageStatus status = readers_.renew(map_bytes_); !status) return status.error();
-    if (const StorageStatus status = write_bump(bump); !status) return status.error();
+    TRY(readers_.renew(map_bytes_));
+    TRY(write_bump(bump));
     return true;
   }
 
   /// One transaction. Returns the size of the rows that it has written.
   StorageResult<std::size_t> write(BytesView rows, std::span<const Bytes> messages, std::uint64_t erased_bytes_max) {
-    const StorageResult<Opened> opened = open(summary_.has_outlines ? MDB_NORDAHEAD : 0);
-    if (!opened) return opened.error();
-    if (const StorageStatus status = check_unchanged(opened.value()); !status) return status.error();
-    if (summary_.has_outlines && erased_bytes_max < UINT64_MAX)
-      read_erased_ahead(opened.value(), rows, erased_bytes_max);
+    const Opened opened = TRY(open(summary_.has_outlines ? MDB_NORDAHEAD : 0));
+    TRY(check_unchanged(opened));
+    if (summary_.has_outlines && erased_bytes_max < UINT64_MAX) read_erased_ahead(opened, rows, erased_bytes_max);
     on_changed();
     std::size_t left_bytes = 0;
     Revision bump;
     const auto attempt = [&] {
-      Writer writer(opened.value(), summary_);
+      Writer writer(opened, summary_);
       const int code = writer.write(rows, messages, erased_bytes_max);
       if (code == 0) on_committed(writer);
       left_bytes = writer.left_bytes();
@@ -613,7 +595,7 @@ class EngineLmdb final : public port::Engine {
     while (code == MDB_MAP_FULL && map_bytes_ < options_.file_bytes_max) {
       // The transaction was aborted, so it has changed nothing.
       map_bytes_ = std::min(2 * map_bytes_, options_.file_bytes_max);
-      code = opened.value().environment->grow_map(map_bytes_);
+      code = opened.environment->grow_map(map_bytes_);
       if (code == 0) code = attempt();
     }
     if (code == MDB_MAP_FULL) {
@@ -621,8 +603,8 @@ class EngineLmdb final : public port::Engine {
                           "start again with more: --limits=engine_file_bytes_max=BYTES"};
     }
     if (code != 0) return failed("write", path_, code);
-    if (const StorageStatus status = readers_.renew(map_bytes_); !status) return status.error();
-    if (const StorageStatus status = write_bump(bump); !status) return status.error();
+    TRY(readers_.renew(map_bytes_));
+    TRY(write_bump(bump));
     return rows.size() - left_bytes;
   }
 
@@ -647,15 +629,14 @@ std::uint64_t new_file_page_bytes() {
 }
 
 StorageStatus read_table(const std::string& path, Table table, port::RowVisitor& visitor) {
-  const auto environment = Environment::open(path, 2 * size_of(path) + map_bytes_min);
-  if (!environment) return environment.error();
+  const auto environment = TRY(Environment::open(path, 2 * size_of(path) + map_bytes_min));
   Transaction transaction;
   TableHandles handles;
-  int code = transaction.begin(*environment.value(), MDB_RDONLY);
+  int code = transaction.begin(*environment, MDB_RDONLY);
   if (code == 0) code = open_tables(transaction, 0, handles);
-  if (code == 0) code = environment.value()->find_pages(transaction);
+  if (code == 0) code = environment->find_pages(transaction);
   if (code != 0) return failed("read", path, code);
-  Rows rows(*environment.value(), transaction, handles);
+  Rows rows(*environment, transaction, handles);
   const StorageResult<Summary> all = rows.format();
   Summary found;
   return all ? rows.read(table, found, all.value(), visitor) : all.error();
@@ -669,22 +650,22 @@ StorageResult<std::unique_ptr<port::Engine>> EnginesLmdb::open_to_read(std::stri
 
 StorageStatus EnginesLmdb::create() {
   EngineLmdb engine(files_, directory_, file_before, options_);
-  if (const StorageStatus status = engine.create(); !status) return status;
-  if (const StorageStatus status = files_.rename(file_before, engine_file); !status) return status;
+  TRY(engine.create());
+  TRY(files_.rename(file_before, engine_file));
   return files_.sync_directory(engine_directory);
 }
 
 StorageResult<std::unique_ptr<port::Engine>> EnginesLmdb::open() {
   // The parent directories come first: each must be durable in its own parent.
-  if (const StorageStatus status = files_.create_directory(member_directory); !status) return status.error();
-  if (const StorageStatus status = files_.sync_directory(""); !status) return status.error();
-  if (const StorageStatus status = files_.create_directory(engine_directory); !status) return status.error();
-  if (const StorageStatus status = files_.sync_directory(member_directory); !status) return status.error();
+  TRY(files_.create_directory(member_directory));
+  TRY(files_.sync_directory(""));
+  TRY(files_.create_directory(engine_directory));
+  TRY(files_.sync_directory(member_directory));
   if (files_.exists(file_before)) {
-    if (const StorageStatus status = files_.remove(file_before); !status) return status.error();
+    TRY(files_.remove(file_before));
   }
   if (!files_.exists(engine_file)) {
-    if (const StorageStatus status = create(); !status) return status.error();
+    TRY(create());
   }
   return EngineLmdb::checked(files_, directory_, engine_file, options_);
 }

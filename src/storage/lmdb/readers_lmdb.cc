@@ -20,24 +20,20 @@ StorageStatus find(Rows& rows, const Environment& environment, port::RecordRead&
   const std::size_t size = read.record.digest.size;
   // The store has the outline already, and the caller checks the hash. So pieces need no search for their head.
   if (size > mvcc::small_value_bytes_max) {
-    const StorageResult<bool> has_pieces = rows.try_copy_pieces(key.view(), {read.message, size}, pieces);
-    if (!has_pieces) return has_pieces.error();
-    read.is_found = has_pieces.value();
+    read.is_found = TRY(rows.try_copy_pieces(key.view(), {read.message, size}, pieces));
     if (read.is_found) return Done{};
   }
-  const StorageResult<std::optional<HeadItem>> found = rows.head(Table::records, key.view());
-  if (!found) return found.error();
-  read.is_found = found.value().has_value();
+  const std::optional<HeadItem> found = TRY(rows.head(Table::records, key.view()));
+  read.is_found = found.has_value();
   if (!read.is_found) return Done{};
-  const HeadItem& head = *found.value();
+  const HeadItem& head = *found;
   if (head.outline ? head.outline->digest.size != size : head.value_size != whole_row_size(size)) {
     return damaged(environment.path(), describe_row(Table::records, key.view()) + " has a wrong size");
   }
   if (!head.outline) {
     Summary unused;
-    const StorageResult<BytesView> value = rows.value(Table::records, key.view(), head, unused);
-    if (!value) return value.error();
-    whole_row_message(value.value()).copy(read.message, size);
+    const BytesView value = TRY(rows.value(Table::records, key.view(), head, unused));
+    whole_row_message(value).copy(read.message, size);
     return Done{};
   }
   return rows.copy_pieces(key.view(), {read.message, size}, pieces);
@@ -70,9 +66,8 @@ void read_leaves_ahead(const Environment& environment, const Transaction& transa
 }  // namespace
 
 StorageStatus Readers::open(const std::string& path, std::uint64_t map_bytes) {
-  auto environment = Environment::open(path, map_bytes, MDB_RDONLY | MDB_NOTLS | MDB_NORDAHEAD);
-  if (!environment) return environment.error();
-  const auto opened = std::make_shared<Opened>(Opened{std::move(environment).value()});
+  auto environment = TRY(Environment::open(path, map_bytes, MDB_RDONLY | MDB_NOTLS | MDB_NORDAHEAD));
+  const auto opened = std::make_shared<Opened>(Opened{std::move(environment)});
   if (const int code = find_tables(*opened); code != 0) return failed("open", path, code);
   map_bytes_ = map_bytes;
   return move_to(opened);
@@ -110,7 +105,7 @@ StorageStatus fetch_records(const Opened& file, const Transaction& transaction, 
   FaultProbe probe;
   bool is_cold = false;
   for (std::size_t i = 0; i < reads.size(); ++i) {
-    if (const StorageStatus status = find(rows, environment, reads[i], pieces); !status) return status;
+    TRY(find(rows, environment, reads[i], pieces));
     if (is_cold || !probe.has_waited()) continue;
     is_cold = true;
     read_leaves_ahead(environment, transaction, reads.subspan(i + 1));

@@ -34,17 +34,16 @@ StorageStatus Rows::read(Table table, Summary& found, const Summary& bound, port
     const BytesView row = to_view(key);
     if (row <= last) return damaged(path_, describe_row(table, row) + " is in the wrong place");
     last = row;
-    if (const StorageStatus status = touch(to_view(item)); !status) return status;
+    TRY(touch(to_view(item)));
     const Result<HeadItem, std::string_view> head = read_head(table, row, to_view(item));
     if (!head) return damaged(path_, describe_row(table, row) + ": " + std::string(head.error()));
     if (!end.empty() && row >= end) return Done{};
     found.add(head.value().crc);
     found.has_outlines = found.has_outlines || head.value().outline.has_value();
     const bool passes_outline = head.value().outline && visitor.wants_outlines();
-    const StorageResult<BytesView> whole = passes_outline ? head.value().first : value(table, row, head.value(), found);
-    if (!whole) return whole.error();
+    const BytesView whole = TRY(passes_outline ? head.value().first : value(table, row, head.value(), found));
     if (found.items > bound.items) return damaged(path_, "it has more rows than were written");
-    if (const StorageStatus status = visitor.row(row, whole.value()); !status || !visitor.wants_more()) return status;
+    if (const StorageStatus status = visitor.row(row, whole); !status || !visitor.wants_more()) return status;
   }
 }
 
@@ -56,10 +55,9 @@ StorageResult<std::uint64_t> Rows::count(Table table) const {
 }
 
 StorageStatus Rows::check_count(Table table, std::uint64_t found) const {
-  const StorageResult<std::uint64_t> written = count(table);
-  if (!written) return written.error();
-  if (found == written.value()) return Done{};
-  return damaged(path_, "a table has " + std::to_string(found) + " rows of " + std::to_string(written.value()));
+  const std::uint64_t written = TRY(count(table));
+  if (found == written) return Done{};
+  return damaged(path_, "a table has " + std::to_string(found) + " rows of " + std::to_string(written));
 }
 
 StorageResult<std::optional<HeadItem>> Rows::head(Table table, BytesView key) const {
@@ -68,7 +66,7 @@ StorageResult<std::optional<HeadItem>> Rows::head(Table table, BytesView key) co
   const int code = read_map([&] { return ::mdb_get(transaction_.get(), handles_.of(table), &name, &item); });
   if (code == MDB_NOTFOUND) return std::optional<HeadItem>();
   if (code != 0) return failed("read", path_, code);
-  if (const StorageStatus status = touch(to_view(item)); !status) return status.error();
+  TRY(touch(to_view(item)));
   const Result<HeadItem, std::string_view> head = read_head(table, key, to_view(item));
   if (!head) return damaged(path_, describe_row(table, key) + ": " + std::string(head.error()));
   return std::optional(head.value());
@@ -149,7 +147,7 @@ StorageStatus Rows::check_pieces(BytesView key, const mvcc::Digest& digest) {
   if (const int code = find_pieces(key, digest.size); code != 0) return part_error(Table::records, key, code);
   pieces_.clear();
   for (const Item& piece : found_) {
-    if (const StorageStatus status = touch(to_view(piece.bytes)); !status) return status;
+    TRY(touch(to_view(piece.bytes)));
     pieces_.push_back({to_view(piece.bytes).data(), piece.bytes.mv_size});
   }
   return check_hash(key, digest);
@@ -165,7 +163,7 @@ StorageStatus Rows::add_parts(Table table, BytesView key, const HeadItem& head, 
   for (std::size_t number = 0; number < part_count(head.value_size); ++number) {
     Item item;
     if (const int code = find_part(table, key, number, item); code != 0) return part_error(table, key, code);
-    if (const StorageStatus status = touch(to_view(item.bytes)); !status) return status;
+    TRY(touch(to_view(item.bytes)));
     const Result<Part, std::string_view> part = read_part(to_view(item.name), to_view(item.bytes));
     if (!part) return damaged(path_, describe_row(table, key) + ": " + std::string(part.error()));
     found.add(part.value().crc);

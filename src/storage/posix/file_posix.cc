@@ -108,14 +108,13 @@ StorageStatus PosixFile::write_blocks(std::uint64_t offset, std::span<const Byte
   if (offset == tail_end_) {
     tail_.copy(buffer, filled);
   } else if (filled > 0) {
-    const StorageResult<std::size_t> got = read_at(begin, {buffer, block_bytes_});
-    if (!got) return got.error();
-    std::fill(buffer + got.value(), buffer + block_bytes_, '\0');
+    const std::size_t got = TRY(read_at(begin, {buffer, block_bytes_}));
+    std::fill(buffer + got, buffer + block_bytes_, '\0');
   }
   for (BytesView part : parts) {
     while (!part.empty()) {
       if (filled == buffer_bytes) {
-        if (const StorageStatus status = write_buffer(begin, filled); !status) return status;
+        TRY(write_buffer(begin, filled));
         begin += std::exchange(filled, 0);
       }
       const std::size_t taken = part.copy(buffer + filled, buffer_bytes - filled);
@@ -141,7 +140,7 @@ StorageStatus PosixFile::write_zeros(std::uint64_t begin, std::uint64_t end) {
   for (begin = block_end(begin); begin < end; begin += buffer_bytes) {
     const std::size_t count = std::min<std::uint64_t>(buffer_bytes, end - begin);
     std::fill_n(buffer_.get(), count, '\0');
-    if (const StorageStatus status = write_buffer(begin, count); !status) return status;
+    TRY(write_buffer(begin, count));
   }
   return Done{};
 }

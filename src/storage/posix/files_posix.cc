@@ -32,7 +32,7 @@ constexpr const char* lock_name = "lock";
 
 /// Creates `directory` and its parents. Each is made durable in its own parent.
 StorageStatus make_directories(const std::string& directory) {
-  if (const StorageStatus status = check_new_directory(directory); !status) return status;
+  TRY(check_new_directory(directory));
   for (std::size_t end = directory.find('/', 1);; end = directory.find('/', end + 1)) {
     const std::string path = directory.substr(0, end);
     if (::mkdir(path.c_str(), 0700) == 0) {
@@ -60,7 +60,7 @@ StorageResult<std::unique_ptr<PosixFiles>> PosixFiles::open_existing(const std::
 }
 
 StorageResult<std::unique_ptr<PosixFiles>> PosixFiles::open_or_create(const std::string& directory) {
-  if (const StorageStatus status = make_directories(directory); !status) return status.error();
+  TRY(make_directories(directory));
   return open_existing(directory);
 }
 
@@ -130,16 +130,13 @@ StorageResult<bool> PosixFiles::use_log_in(const std::string& directory, decltyp
   // A directory that cannot be examined counts as another one, and opening it says why.
   std::error_code error;
   if (exists(wal_directory)) {
-    const StorageResult<std::vector<Segment>> segments = list_segments(*this, wal_directory);
-    if (!segments) return segments.error();
-    if (!segments.value().empty()) return std::filesystem::equivalent(directory, full_path(wal_directory), error);
+    const std::vector<Segment> segments = TRY(list_segments(*this, wal_directory));
+    if (!segments.empty()) return std::filesystem::equivalent(directory, full_path(wal_directory), error);
   }
   if (std::filesystem::equivalent(directory, directory_, error)) {
     return StorageError{"--wal-dir and --data-dir are both " + directory, "leave out --wal-dir"};
   }
-  StorageResult<std::unique_ptr<PosixFiles>> log = open_directory(std::filesystem::absolute(directory, error));
-  if (!log) return log.error();
-  log_ = std::move(log).value();
+  log_ = TRY(open_directory(std::filesystem::absolute(directory, error)));
   return true;
 }
 

@@ -96,22 +96,20 @@ class ArchiveReading {
 
   StorageResult<backup::OfflineState> read_state() {
     print_how_read("Up to", command_.to);
-    if (const StorageStatus status = open(); !status) return status.error();
+    TRY(open());
     // The state stays in memory while a second replay reads the later changes.
-    const auto replay = replay_to_point({*scratch_, &progress_, kept_cache_bytes, scarce_small_value_bytes});
-    if (!replay) return replay.error();
-    backup::OfflineState state = std::move(*replay.value()).take_state();
+    const auto replay = TRY(replay_to_point({*scratch_, &progress_, kept_cache_bytes, scarce_small_value_bytes}));
+    backup::OfflineState state = std::move(*replay).take_state();
     state.file = std::move(scratch_);
     return state;
   }
 
   StorageResult<std::size_t> visit_revisions(const RevisionVisit& visit) {
-    if (const StorageStatus status = open(); !status) return status.error();
+    TRY(open());
     const std::vector<History*> meant = candidates();
     if (meant.size() > 1) return ambiguity(meant);
     History* const found = meant.empty() ? ending_last_ : meant.front();
-    if (const auto status = archive::visit_revisions(*found, command_.from, {}, workplace(), visit); !status)
-      return status.error();
+    TRY(archive::visit_revisions(*found, command_.from, {}, workplace(), visit));
     return catalog_.histories.size() == 1 ? 0 : number_of(found);
   }
 
@@ -141,17 +139,13 @@ class ArchiveReading {
       status = read_catalog();
     }
     if (!status || command_.kind == ArchiveCommand::Kind::status) return status;
-    auto scratch = find_scratch();
-    if (!scratch) return scratch.error();
-    scratch_ = std::move(scratch).value();
+    scratch_ = TRY(find_scratch());
     return Done{};
   }
 
   StorageStatus read_catalog() {
     chosen_.clear();
-    auto catalog = archive::read_catalog(sources_, &progress_);
-    if (!catalog) return catalog.error();
-    catalog_ = std::move(catalog).value();
+    catalog_ = TRY(archive::read_catalog(sources_, &progress_));
     if (catalog_.histories.empty()) return StorageError{"no file of an archive is in " + joined(command_.directories)};
     if (command_.history > catalog_.histories.size())
       return StorageError{"--history can be at most " + std::to_string(catalog_.histories.size())};
@@ -223,9 +217,7 @@ class ArchiveReading {
         is_empty = is_empty && text.empty();
         std::fputs(text.c_str(), stdout);
       };
-      if (const auto status = archive::visit_revisions(*history, command_.from, command_.to, workplace(), show);
-          !status)
-        return status;
+      TRY(archive::visit_revisions(*history, command_.from, command_.to, workplace(), show));
       const std::vector<archive::Span> spans = history->spans();
       const auto is_outside = [&](const archive::Target& target) {
         return target.value != 0 && (target.lies_before(*spans[0].restorable) || target.lies_after(spans[0].last));
@@ -249,11 +241,10 @@ class ArchiveReading {
   StorageStatus verify() {
     bool is_complete = true;
     for (History* history : chosen_) {
-      const StorageResult<std::uint64_t> applied = archive::verify(*history, workplace());
-      if (!applied) return applied.error();
-      print({heading(history) + spans_text(*history) + "  applied " + std::to_string(applied.value()) +
+      const std::uint64_t applied = TRY(archive::verify(*history, workplace()));
+      print({heading(history) + spans_text(*history) + "  applied " + std::to_string(applied) +
                  " entries; all their hashes agree\n",
-             history_json(*history, number_of(history)).number("applied_entries", applied.value())});
+             history_json(*history, number_of(history)).number("applied_entries", applied)});
       is_complete = is_complete && std::ranges::none_of(history->spans(), [](const archive::Span& span) {
                       return span.lacks_a_file || span.lacks_a_base;
                     });
@@ -334,14 +325,12 @@ class ArchiveReading {
     std::error_code error;
     if (name.empty() || std::filesystem::is_directory(command_.file, error))
       return StorageError{"'" + command_.file + "' is not the name of a file"};
-    const auto directory = PosixFiles::open_existing(directory_of_file());
-    if (!directory) return directory.error();
-    const auto replay = replay_to_point(workplace());
-    if (!replay) return replay.error();
-    const Printout report = summary(*replay.value());
-    const backup::OfflineState state = std::move(*replay.value()).take_state();
+    const auto directory = TRY(PosixFiles::open_existing(directory_of_file()));
+    const auto replay = TRY(replay_to_point(workplace()));
+    const Printout report = summary(*replay);
+    const backup::OfflineState state = std::move(*replay).take_state();
     const StorageStatus status = storage::write_complete(
-        *directory.value(), name, [&](port::File& file) { return backup::write_snapshot(state, file, &progress_); });
+        *directory, name, [&](port::File& file) { return backup::write_snapshot(state, file, &progress_); });
     if (status) print(report);
     return status;
   }
@@ -375,11 +364,10 @@ class ArchiveReading {
 }  // namespace
 
 cli::Exit run_archive_command(cli::Arguments& arguments) {
-  const Result<ArchiveCommand, cli::Exit> command = archive_command_of(arguments, wall_clock());
-  if (!command) return command.error();
+  const ArchiveCommand command = TRY(archive_command_of(arguments, wall_clock()));
   // A write beyond the file size limit is an error, not a signal.
   std::signal(SIGXFSZ, SIG_IGN);
-  ArchiveReading reading(command.value());
+  ArchiveReading reading(command);
   const StorageStatus status = reading.run();
   if (std::fflush(stdout) != 0) return cli::failed("cannot write to standard output");
   reading.print_damages();

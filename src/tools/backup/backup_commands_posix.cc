@@ -61,13 +61,11 @@ StorageResult<std::unique_ptr<port::File>> open_source(const std::string& path) 
 /// may have left its promise.
 StorageStatus check_empty(const server::Configuration& member) {
   for (const auto& [flag, directory] : {std::pair("data-dir", member.data_dir), std::pair("wal-dir", member.wal_dir)}) {
-    if (const StorageStatus status = storage::check_new_directory(directory); !status) return status;
+    TRY(storage::check_new_directory(directory));
     if (::access(directory.c_str(), F_OK) != 0) continue;
-    const auto files = PosixFiles::open_existing(directory);
-    if (!files) return files.error();
-    const auto names = files.value()->list("");
-    if (!names) return names.error();
-    for (const std::string& name : names.value()) {
+    const auto files = TRY(PosixFiles::open_existing(directory));
+    const auto names = TRY(files->list(""));
+    for (const std::string& name : names) {
       if (name == "lost+found" || name == "lock" || server::is_promise(name)) continue;
       return StorageError{flag + (" \"" + directory) + "\" not empty", "move it away, or choose another one"};
     }
@@ -120,29 +118,28 @@ Printed write_member(const backup::Database& database, backup::RestoredMember re
   while (top.has_parent_path() && ::stat(top.parent_path().c_str(), &parent) != 0) top = top.parent_path();
   // The parent of a new --wal-dir may belong to root.
   const AsOwner owner(configuration.data_dir, AsOwner::Keeps::reading_and_writing, names_directory(flags));
-  const auto files = PosixFiles::open_exclusively(configuration.data_dir);
-  if (!files) return files.error();
+  const auto files = TRY(PosixFiles::open_exclusively(configuration.data_dir));
   // A member may have run here while the source was read.
-  if (const StorageStatus status = check_empty(configuration); !status) return status.error();
-  if (const auto moved = files.value()->keep_log_in(configuration.wal_dir); !moved) return moved.error();
-  storage::EnginesLmdb engines(*files.value(), configuration.data_dir,
+  TRY(check_empty(configuration));
+  TRY(files->keep_log_in(configuration.wal_dir));
+  storage::EnginesLmdb engines(*files, configuration.data_dir,
                                {.file_bytes_max = configuration.member.config.limits.engine_file_bytes_max});
   const StorageStatus status =
-      backup::restore(database.state, restored, *files.value(), engines, &progress, database.changes.get());
+      backup::restore(database.state, restored, *files, engines, &progress, database.changes.get());
   // The usual advice is for a member that has its data.
-  if (!status && status.error().kind == StorageError::Kind::other && files.value()->exists(storage::identity_path)) {
+  if (!status && status.error().kind == StorageError::Kind::other && files->exists(storage::identity_path)) {
     const std::string written =
         configuration.data_dir + (configuration.wal_dir.empty() ? "" : " and " + configuration.wal_dir);
     return StorageError{status.error().cause, "its disk may be full. Make room or fix the cause, empty " + written +
                                                   ", and run this command again"};
   }
-  if (!status) return status.error();
-  if (const auto guarded = backup::place_guard(*files.value()); !guarded) return guarded.error();
+  TRY(status);
+  TRY(backup::place_guard(*files));
   Printout summary = summary_of(database);
   summary.text += "Wrote " + configuration.data_dir + " for member " + configuration.member.config.name + " at " +
                   joined(configuration.advertise_peer_urls) + ", of the new cluster " +
                   hexadecimal(cluster.cluster.value()) + ".\n";
-  if (struct stat written{}; ::stat(files.value()->full_path(storage::identity_path).c_str(), &written) == 0) {
+  if (struct stat written{}; ::stat(files->full_path(storage::identity_path).c_str(), &written) == 0) {
     summary.json.number("owner_uid", written.st_uid);
     if (written.st_uid != ::geteuid()) {
       summary.text += "Its owner is the user with uid " + std::to_string(written.st_uid) +
@@ -164,42 +161,37 @@ void tell_operator(const cli::Arguments& flags, const std::string& line) {
 }
 
 StorageResult<std::string> run_status(const cli::Arguments& flags, ProgressLines& progress) {
-  const auto file = open_source(flags.operands[0]);
-  if (!file) return file.error();
+  const auto file = TRY(open_source(flags.operands[0]));
   const auto check = flags.is_on("skip-hash-check") ? backup::HashCheck::skipped : backup::HashCheck::if_present;
-  auto reader = backup::open_snapshot(*file.value(), flags.operands[0], check, &progress);
-  if (!reader) return reader.error();
-  const auto status = backup::status_of(std::move(reader).value());
-  if (!status) return status.error();
-  tell_operator(flags, "Members: " + backup::members_text(status.value().members) + ". Authentication is " +
-                           (status.value().is_auth_enabled ? "on." : "off."));
-  return backup::describe(status.value(), flags.text("write-out"));
+  auto reader = TRY(backup::open_snapshot(*file, flags.operands[0], check, &progress));
+  const auto status = TRY(backup::status_of(std::move(reader)));
+  tell_operator(flags, "Members: " + backup::members_text(status.members) + ". Authentication is " +
+                           (status.is_auth_enabled ? "on." : "off."));
+  return backup::describe(status, flags.text("write-out"));
 }
 
 Printed run_restore(const cli::Arguments& flags, const server::Configuration& configuration, ProgressLines& progress) {
-  if (const StorageStatus status = check_empty(configuration); !status) return status.error();
+  TRY(check_empty(configuration));
   const auto check = flags.is_on("skip-hash-check") ? backup::HashCheck::skipped : backup::HashCheck::required;
   std::optional<std::uint64_t> bump;
   if (flags.has("bump-revision")) bump = flags.number("bump-revision");
   if (!flags.is_on("mark-compacted")) bump = 0;
-  auto file = open_source(flags.operands[0]);
-  if (!file) return file.error();
-  auto database = backup::survey_snapshot(std::move(file).value(), flags.operands[0], check, bump, &progress);
-  if (!database) return database.error();
-  if (database.value().bump > 0) {
-    database.value().notes.push_back("The revision was bumped by " + std::to_string(database.value().bump) +
-                                     " and marked compacted, so that watchers notice the restore; --bump-revision=0 "
-                                     "keeps revision and history.");
+  auto file = TRY(open_source(flags.operands[0]));
+  auto database = TRY(backup::survey_snapshot(std::move(file), flags.operands[0], check, bump, &progress));
+  if (database.bump > 0) {
+    database.notes.push_back("The revision was bumped by " + std::to_string(database.bump) +
+                             " and marked compacted, so that watchers notice the restore; --bump-revision=0 "
+                             "keeps revision and history.");
   }
   const auto since_1970 = std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch());
-  if (!bump && raise_at({since_1970.count()}).to < database.value().state.store().current_revision()) {
-    database.value().notes.push_back(
+  if (!bump && raise_at({since_1970.count()}).to < database.state.store().current_revision()) {
+    database.notes.push_back(
         "This machine's clock is wrong, or the file's revision was bumped beyond the clock's number. So another "
         "restore would repeat this one's revisions. Set the clock before you start the members, or give a "
         "--bump-revision that leads beyond all revisions that clients have seen.");
   }
-  Printed written = write_member(database.value(), {.asks_for_raise = !bump}, flags, configuration, progress);
-  if (written && !database.value().state.applier->accounts().is_enabled())
+  Printed written = write_member(database, {.asks_for_raise = !bump}, flags, configuration, progress);
+  if (written && !database.state.applier->accounts().is_enabled())
     tell_operator(flags, "Authentication is off in this file, so the restored cluster will ask for no login.");
   return written;
 }
@@ -213,23 +205,20 @@ Printed run_migrate(const cli::Arguments& flags, const server::Configuration& co
       if (!is_within(target, source) && !is_within(target, wal_dir)) continue;
       return StorageError{target + " is within etcd's directory, which is never changed", "choose another one"};
     }
-    if (const StorageStatus status = check_empty(configuration); !status) return status.error();
+    TRY(check_empty(configuration));
   }
   const std::string path = source + "/" + std::string(storage::etcd_database);
-  auto file = open_source(path);
-  if (!file) return file.error();
-  auto database = backup::load_snapshot(std::move(file).value(), path, backup::HashCheck::skipped, 0, &progress);
-  if (!database) return database.error();
+  auto file = TRY(open_source(path));
+  auto database = TRY(backup::load_snapshot(std::move(file), path, backup::HashCheck::skipped, 0, &progress));
   const auto log = PosixFiles::open_existing(wal_dir);
   if (!log) return log.error().followed_by("; if etcd ran with --wal-dir, give it as --from-wal-dir");
-  const auto end =
-      backup::apply_etcd_log(*log.value(), database.value(), server::etcd_settings(configuration), &progress);
+  const auto end = backup::apply_etcd_log(*log.value(), database, server::etcd_settings(configuration), &progress);
   if (!end) return end.error().prefixed(wal_dir + ": ");
-  database.value().notes.push_back("The log ends at term " + std::to_string(end.value().term.value()) + ", index " +
-                                   std::to_string(end.value().index.value()) +
-                                   ". Of several members, take the one with the highest term, then the highest index.");
-  Printed printed = flags.is_on("dry-run") ? summary_of(database.value())
-                                           : write_member(database.value(), {}, flags, configuration, progress);
+  database.notes.push_back("The log ends at term " + std::to_string(end.value().term.value()) + ", index " +
+                           std::to_string(end.value().index.value()) +
+                           ". Of several members, take the one with the highest term, then the highest index.");
+  Printed printed =
+      flags.is_on("dry-run") ? summary_of(database) : write_member(database, {}, flags, configuration, progress);
   if (printed) printed.value().json.number("term", end.value().term.value()).number("index", end.value().index.value());
   return printed;
 }
@@ -267,13 +256,12 @@ cli::Exit run_backup_command(cli::Arguments& arguments) {
   if (arguments.has("mark-compacted") && arguments.has("bump-revision") &&
       arguments.is_on("mark-compacted") != (arguments.number("bump-revision") > 0))
     return arguments.refuse("--mark-compacted is required if --bump-revision > 0, and not allowed otherwise");
-  const Result<server::Configuration, cli::Exit> configuration = configure_offline(arguments, progress);
-  if (!configuration) return configuration.error();
+  const server::Configuration configuration = TRY(configure_offline(arguments, progress));
   const auto run = command == "restore"   ? run_restore
                    : command == "migrate" ? run_migrate
                    : command == "save"    ? run_save
                                           : run_revert;
-  return exit_of(arguments, run(arguments, configuration.value(), progress));
+  return exit_of(arguments, run(arguments, configuration, progress));
 }
 
 }  // namespace metastore::tools

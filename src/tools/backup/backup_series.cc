@@ -26,9 +26,8 @@ std::optional<Revision> BackupSeries::revision_in(std::string_view name) const {
 }
 
 port::StorageStatus BackupSeries::read() {
-  const auto names = files_.list("");
-  if (!names) return names.error();
-  for (const std::string& name : names.value()) {
+  const auto names = TRY(files_.list(""));
+  for (const std::string& name : names) {
     if (const auto revision = revision_in(name)) earlier_.emplace(*revision, name);
   }
   return Done{};
@@ -54,8 +53,7 @@ port::StorageResult<std::string> BackupSeries::mark_last_unless_continued(const 
     const port::StorageResult<bool> is_continued = continues(files_, name, one->second);
     if (!is_continued) continue;
     if (is_continued.value() || files_.exists(mark_for(one->second))) break;
-    if (const auto marked = storage::write_atomically(files_, mark_for(one->second), ""); !marked)
-      return marked.error();
+    TRY(storage::write_atomically(files_, mark_for(one->second), ""));
     return one->second;
   }
   return std::string();
@@ -66,7 +64,7 @@ port::StorageStatus BackupSeries::prune_to(std::uint64_t count) {
   for (auto left = std::ranges::count_if(earlier_, is_unmarked); std::cmp_greater(left, count); --left) {
     const auto oldest = earlier_.extract(std::ranges::find_if(earlier_, is_unmarked));
     if (oldest.empty()) break;
-    if (const port::StorageStatus status = files_.remove(oldest.value().second); !status) return status;
+    TRY(files_.remove(oldest.value().second));
   }
   return Done{};
 }
@@ -78,7 +76,7 @@ port::StorageResult<std::string> BackupSeries::add(const std::string& unfinished
   std::erase_if(time, [](char letter) { return letter == '-' || letter == ':'; });
   const std::string name = prefix_ + time.substr(0, time.find('.')) + "Z-r" + std::to_string(revision.value()) +
                            (is_doubtful ? "-doubtful" : "") + extension_;
-  if (const port::StorageStatus status = rename_durably(files_, unfinished, name); !status) return status.error();
+  TRY(rename_durably(files_, unfinished, name));
   // Two runs in one second share a name.
   earlier_.erase({revision, name});
   return name;

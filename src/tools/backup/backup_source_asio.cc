@@ -23,7 +23,7 @@ Result<etcdserverpb::ResponseHeader, server::CallFailure> read_linearizably(Clus
   request.set_key("health");
   request.set_count_only(true);
   etcdserverpb::RangeResponse response;
-  if (const auto status = client.call("KV/Range", request, response); !status) return status.error();
+  TRY(client.call("KV/Range", request, response));
   return response.header();
 }
 
@@ -38,9 +38,8 @@ std::optional<std::uint64_t> probe(ClientSettings settings, const Url& url) {
   ClusterClient client(std::move(settings), server::BlockingClient::usual_message_bytes_max);
   std::optional<std::uint64_t> member;
   const auto ask = [&]() -> Status<server::CallFailure> {
-    const auto header = read_linearizably(client);
-    if (!header) return header.error();
-    member = header.value().member_id();
+    const auto header = TRY(read_linearizably(client));
+    member = header.member_id();
     return Done{};
   };
   return client.open() && client.retry(ask, 1) ? member : std::nullopt;
@@ -63,13 +62,11 @@ std::vector<Url> urls_to_probe(const std::vector<Url>& endpoints, const etcdserv
 }
 
 port::StorageResult<Revision> verify_download(port::File& file, ProgressLines& progress) {
-  if (const port::StorageStatus synced = file.sync(); !synced) return synced.error();
+  TRY(file.sync());
   file.drop_cached_pages();
-  auto reader = backup::open_snapshot(file, "the download", backup::HashCheck::required, &progress);
-  if (!reader) return reader.error();
-  const auto status = backup::status_of(std::move(reader).value());
-  if (!status) return status.error();
-  return status.value().current();
+  auto reader = TRY(backup::open_snapshot(file, "the download", backup::HashCheck::required, &progress));
+  const auto status = TRY(backup::status_of(std::move(reader)));
+  return status.current();
 }
 
 }  // namespace
@@ -113,21 +110,19 @@ BackupSource::Called BackupSource::demand_spare_voter() {
 BackupSource::Called BackupSource::attempt(port::File& file, bool avoids_blamed) {
   if (!loss_.empty()) {
     // A damaged file may have crashed that member, and the next member's file may be damaged too.
-    if (Called spare = demand_spare_voter(); !spare) return spare;
+    TRY(demand_spare_voter());
   }
-  if (Called listed = read_alarms(); !listed) return listed;
-  const auto header = read_linearizably(client_);
-  if (!header) return header.error();
+  TRY(read_alarms());
+  const auto header = TRY(read_linearizably(client_));
   has_read_ = true;
-  if (avoids_blamed && blamed_.contains(header.value().member_id())) {
+  if (avoids_blamed && blamed_.contains(header.member_id())) {
     has_avoided_ = true;
     return server::CallFailure{.text = "the alarm CORRUPT names this member"};
   }
-  const Revision read(header.value().revision());
+  const Revision read(header.revision());
   written_ = file.truncate(0);
   if (written_) written_ = prepare_(read);
-  if (Called fetched = written_ ? download(file, header.value().member_id()) : Done{}; !fetched || !written_)
-    return fetched;
+  if (Called fetched = written_ ? download(file, header.member_id()) : Done{}; !fetched || !written_) return fetched;
   const port::StorageResult<Revision> held = verify_download(file, progress_);
   if (!held) written_ = held.error();
   if (held) revision_ = held.value();
@@ -138,7 +133,7 @@ BackupSource::Called BackupSource::attempt(port::File& file, bool avoids_blamed)
 
 BackupSource::Called BackupSource::read_alarms() {
   etcdserverpb::AlarmResponse response;
-  if (Called listed = client_.call("Maintenance/Alarm", etcdserverpb::AlarmRequest(), response); !listed) return listed;
+  TRY(client_.call("Maintenance/Alarm", etcdserverpb::AlarmRequest(), response));
   for (const etcdserverpb::AlarmMember& alarm : response.alarms()) {
     if (alarm.alarm() == etcdserverpb::CORRUPT) blamed_.insert(alarm.memberid());
   }
@@ -192,8 +187,7 @@ bool BackupSource::still_responds(std::uint64_t member) const {
 
 Result<bool, server::CallFailure> BackupSource::has_spare_voter() {
   etcdserverpb::MemberListResponse list;
-  if (const Called listed = client_.call("Cluster/MemberList", etcdserverpb::MemberListRequest(), list); !listed)
-    return listed.error();
+  TRY(client_.call("Cluster/MemberList", etcdserverpb::MemberListRequest(), list));
   std::set<std::uint64_t> silent;
   for (const etcdserverpb::Member& member : list.members()) {
     if (!member.islearner()) silent.insert(member.id());

@@ -36,10 +36,8 @@ struct SnapshotOutline {
 template <typename Visit>
 port::StorageResult<SnapshotOutline> outline_snapshot(port::Files& files, const std::string& name, Visit visit) {
   namespace buckets = backup::buckets;
-  const auto file = files.open(name, port::OpenMode::read);
-  if (!file) return file.error();
-  auto reader = backup::open_snapshot(*file.value(), name, backup::HashCheck::skipped, nullptr);
-  if (!reader) return reader.error();
+  const auto file = TRY(files.open(name, port::OpenMode::read));
+  auto reader = TRY(backup::open_snapshot(*file, name, backup::HashCheck::skipped, nullptr));
   SnapshotOutline outline;
   for (const BytesView bucket : {buckets::members, buckets::members_removed, buckets::meta, buckets::key}) {
     storage::EachRow take([&](BytesView key, BytesView value) -> port::StorageStatus {
@@ -53,12 +51,12 @@ port::StorageResult<SnapshotOutline> outline_snapshot(port::Files& files, const 
       Revision created;
       if (!kv::read_fields(value, kv::field(proto::KeyValue::key, written),
                            kv::field(proto::KeyValue::create_revision, created)))
-        return reader.value().damaged("a change is not valid");
+        return reader.damaged("a change is not valid");
       outline.has_puts = true;
       visit(WriteMark(change->revision.main, crc32c_extend(0, value)), WriteMark(created, crc32c_extend(0, written)));
       return Done{};
     });
-    if (const port::StorageStatus read = reader.value().read(bucket, take); !read) return read.error();
+    TRY(reader.read(bucket, take));
   }
   return outline;
 }
@@ -99,7 +97,7 @@ port::StorageResult<std::string> prune_formers(port::Files& files, const std::ve
   while (formers.size() - removed.size() > former_files_max) {
     const auto doubtful = std::ranges::find(spare, true, &Former::has_corrupt_alarm);
     const auto next = doubtful != spare.end() ? doubtful : spare.begin();
-    if (const port::StorageStatus status = files.remove(next->name); !status) return status.error();
+    TRY(files.remove(next->name));
     removed.push_back(next->name);
     spare.erase(next);
   }
@@ -116,16 +114,15 @@ port::StorageStatus rename_durably(port::Files& files, const std::string& from, 
 port::StorageResult<bool> continues(port::Files& files, const std::string& later, const std::string& earlier) {
   std::set<WriteMark> unmatched;
   std::size_t puts = 0;
-  const auto read_later = outline_snapshot(files, later, [&](const WriteMark& put, const WriteMark& creation) {
+  const auto read_later = TRY(outline_snapshot(files, later, [&](const WriteMark& put, const WriteMark& creation) {
     if (++puts <= compared_puts_max) unmatched.insert({put, creation});
-  });
-  if (!read_later) return read_later.error();
+  }));
   const auto read_earlier = outline_snapshot(files, earlier, [&](const WriteMark& put, const WriteMark& creation) {
     unmatched.erase(put);
     unmatched.erase(creation);
   });
   if (!read_earlier) return read_earlier.error();
-  const SnapshotOutline& now = read_later.value();
+  const SnapshotOutline& now = read_later;
   const SnapshotOutline& then = read_earlier.value();
   if (now.revision < then.revision || (then.has_puts && !now.has_puts)) return false;
   // A snapshot has no cluster id, and an emptied cluster may have its former id. But a cluster remembers each member
@@ -143,21 +140,20 @@ port::StorageResult<std::string> replace_backup(port::Files& files, const std::s
   const port::StorageResult<bool> is_continued =
       is_present && !is_doubtful ? continues(files, unfinished, name) : false;
   if (!is_present || (is_continued && is_continued.value())) {
-    if (const port::StorageStatus status = rename_durably(files, unfinished, name); !status) return status.error();
+    TRY(rename_durably(files, unfinished, name));
     return std::string();
   }
-  const auto names = files.list("");
-  if (!names) return names.error();
+  const auto names = TRY(files.list(""));
   const std::string prefix = name + ".former-";
   std::map<std::uint64_t, std::string> by_number;
-  for (const std::string& one : names.value()) {
+  for (const std::string& one : names) {
     const auto number = one.starts_with(prefix) ? to_integer<std::uint32_t>(one.substr(prefix.size())) : std::nullopt;
     if (number) by_number.emplace(*number, one);
   }
   std::vector<std::string> formers;
   for (const auto& [number, one] : by_number) formers.push_back(one);
   formers.push_back(prefix + std::to_string(by_number.empty() ? 1 : by_number.rbegin()->first + 1));
-  if (const port::StorageStatus status = files.rename(name, formers.back()); !status) return status.error();
+  TRY(files.rename(name, formers.back()));
   const std::string kept = "the former file is kept as " + formers.back();
   if (const port::StorageStatus status = rename_durably(files, unfinished, name); !status)
     return status.error().followed_by("; " + kept);

@@ -20,10 +20,9 @@ constexpr int must_not_repeat = 3;
 /// earlier run that is still under way then fails, and cannot give its name to the incomplete file of this one.
 port::StorageResult<std::string> unfinished_name(port::Files& files, const std::filesystem::path& path) {
   const std::string prefix = path.filename().string() + ".unfinished-";
-  const auto names = files.list("");
-  if (!names) return names.error();
-  for (const std::string& name : names.value()) {
-    if (const auto status = name.starts_with(prefix) ? files.remove(name) : Done{}; !status) return status.error();
+  const auto names = TRY(files.list(""));
+  for (const std::string& name : names) {
+    TRY(name.starts_with(prefix) ? files.remove(name) : Done{});
   }
   return prefix + std::to_string(wall_clock().unix_nanoseconds);
 }
@@ -67,33 +66,30 @@ class Save {
 
  private:
   port::StorageStatus prepare(Revision revision) {
-    if (const port::StorageStatus admitted = series_.admit(revision, client_.endpoint()); !admitted) return admitted;
+    TRY(series_.admit(revision, client_.endpoint()));
     // After --keep was lowered, the download may need the room.
     return source_.doubt().empty() ? series_.prune_to(kept_) : Done{};
   }
 
   Printed save() {
-    if (const auto status = kept_ > 0 ? series_.read() : Done{}; !status) return status.error();
+    TRY(kept_ > 0 ? series_.read() : Done{});
     if (kept_ > 0 && files_.exists(loss_mark_))
       source_.assume_loss("in an earlier run, which has left the file " + path_.string() + ".vanished");
-    const auto unfinished = unfinished_name(files_, path_);
-    if (!unfinished) return unfinished.error();
+    const auto unfinished = TRY(unfinished_name(files_, path_));
     Revision revision;
     const auto fill = [&](port::File& file) -> port::StorageStatus {
-      const port::StorageResult<Revision> fetched = source_.fetch(file);
-      if (!fetched) return fetched.error();
-      revision = fetched.value();
+      revision = TRY(source_.fetch(file));
       return Done{};
     };
-    port::StorageStatus status = storage::write_complete(files_, unfinished.value(), fill);
+    port::StorageStatus status = storage::write_complete(files_, unfinished, fill);
     // Otherwise the next run of a job would crash the next damaged member.
     if (kept_ > 0 && source_.has_spared_quorum()) {
       if (const auto marked = storage::write_atomically(files_, loss_mark_, ""); !marked)
         return status.error().followed_by(". Then: " + marked.error().message());
     }
     if (status && kept_ > 0 && files_.exists(loss_mark_)) status = files_.remove(loss_mark_);
-    if (status) status = kept_ > 0 ? add(unfinished.value(), revision) : replace(unfinished.value());
-    if (!status) return status.error();
+    if (status) status = kept_ > 0 ? add(unfinished, revision) : replace(unfinished);
+    TRY(status);
     Printout report{"The file has revision " + std::to_string(revision.value()) + ".\nSnapshot saved at " +
                     path_.string() + "\n"};
     report.json.number("revision", revision.value()).string("file", path_.string());
@@ -101,26 +97,22 @@ class Save {
   }
 
   port::StorageStatus replace(const std::string& unfinished) {
-    const auto kept = replace_backup(files_, unfinished, path_.filename(), !source_.doubt().empty());
-    if (!kept) return kept.error();
-    protection_ = kept.value();
+    protection_ = TRY(replace_backup(files_, unfinished, path_.filename(), !source_.doubt().empty()));
     return Done{};
   }
 
   port::StorageStatus add(const std::string& unfinished, Revision revision) {
     const bool is_doubtful = !source_.doubt().empty();
     // The mark comes first. Once the new file has its name, the next run compares with it.
-    const auto marked = series_.mark_last_unless_continued(unfinished);
-    if (!marked) return marked.error();
-    if (!marked.value().empty()) {
-      protection_ = "the cluster was restored or has lost its data since " + marked.value() +
+    const auto marked = TRY(series_.mark_last_unless_continued(unfinished));
+    if (!marked.empty()) {
+      protection_ = "the cluster was restored or has lost its data since " + marked +
                     ", so that file is marked with .keep; remove both when you no longer need it";
     }
-    const auto name = series_.add(unfinished, revision, wall_clock(), is_doubtful);
-    if (!name) return name.error();
-    path_.replace_filename(name.value());
+    const auto name = TRY(series_.add(unfinished, revision, wall_clock(), is_doubtful));
+    path_.replace_filename(name);
     const port::StorageStatus pruned = is_doubtful ? Done{} : series_.prune_to(kept_ - 1);
-    return pruned ? pruned : pruned.error().followed_by(". The snapshot was saved as " + name.value());
+    return pruned ? pruned : pruned.error().followed_by(". The snapshot was saved as " + name);
   }
 
   ClusterClient& client_;

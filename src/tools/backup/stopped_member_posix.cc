@@ -32,13 +32,12 @@ using storage::PosixFiles;
 StorageResult<std::unique_ptr<PosixFiles>> open_stopped(const server::Configuration& member) {
   for (const std::string& directory : {member.data_dir + "/member", member.wal_dir}) {
     if (directory.empty()) continue;
-    if (const auto existing = PosixFiles::open_existing(directory); !existing) return existing.error();
+    TRY(PosixFiles::open_existing(directory));
   }
   auto files = PosixFiles::open_exclusively(member.data_dir);
   if (!files) return files;
-  const StorageResult<bool> has_moved = files.value()->keep_log_in(member.wal_dir);
-  if (!has_moved) return has_moved.error();
-  if (!has_moved.value()) {
+  const bool has_moved = TRY(files.value()->keep_log_in(member.wal_dir));
+  if (!has_moved) {
     return StorageError{"the log is in " + member.data_dir + ", not in --wal-dir",
                         "move it, or leave out the flag everywhere"};
   }
@@ -47,7 +46,7 @@ StorageResult<std::unique_ptr<PosixFiles>> open_stopped(const server::Configurat
 
 StorageResult<backup::StoppedMember> read_stopped(PosixFiles& files, const server::Configuration& member,
                                                   ProgressLines& progress) {
-  if (const StorageStatus status = backup::check_log_is_ours(files); !status) return status.error();
+  TRY(backup::check_log_is_ours(files));
   storage::EnginesLmdb engines(files, member.data_dir,
                                {.file_bytes_max = member.member.config.limits.engine_file_bytes_max});
   auto read = backup::read_stopped_member(files, engines, &progress);
@@ -59,10 +58,8 @@ StorageResult<backup::StoppedMember> read_stopped(PosixFiles& files, const serve
 StorageResult<backup::StoppedMember> read_for_snapshot(const server::Configuration& member,
                                                        std::unique_ptr<PosixFiles>& files, ProgressLines& progress) {
   const AsOwner owner(member.data_dir, AsOwner::Keeps::reading);
-  auto opened = open_stopped(member);
-  if (!opened) return opened.error();
-  files = std::move(opened).value();
-  if (const StorageStatus status = backup::finish_swap(*files); !status) return status.error();
+  files = TRY(open_stopped(member));
+  TRY(backup::finish_swap(*files));
   if (backup::belongs_to_etcd(*files)) {
     return StorageError{member.data_dir + " is a data directory of etcd",
                         "copy its " + std::string(storage::etcd_database)};
@@ -78,11 +75,9 @@ struct SnapshotTarget {
 /// Returns where the saved state ends.
 Printed save_to(const SnapshotTarget& target, backup::StoppedMember& member, ProgressLines& progress) {
   // The cluster may have acknowledged entries before this member learned of their commit.
-  if (const StorageStatus status = backup::apply_tail(member); !status) return status.error();
-  const StorageStatus status = storage::write_complete(target.files, target.name, [&](port::File& file) {
-    return backup::write_snapshot(member.state, file, &progress);
-  });
-  if (!status) return status.error();
+  TRY(backup::apply_tail(member));
+  TRY(storage::write_complete(target.files, target.name,
+                              [&](port::File& file) { return backup::write_snapshot(member.state, file, &progress); }));
   const backup::OfflineState& state = member.state;
   JsonText json;
   json.number("revision", state.store().current_revision().value());
@@ -96,9 +91,8 @@ Printed save_to(const SnapshotTarget& target, backup::StoppedMember& member, Pro
 
 Printed save_whole(const server::Configuration& configuration, const SnapshotTarget& target, ProgressLines& progress) {
   std::unique_ptr<PosixFiles> data;
-  auto member = read_for_snapshot(configuration, data, progress);
-  if (!member) return member.error();
-  Printed saved = save_to(target, member.value(), progress);
+  auto member = TRY(read_for_snapshot(configuration, data, progress));
+  Printed saved = save_to(target, member, progress);
   if (saved && data->exists(storage::outvoted_path)) {
     saved.value().text +=
         "But a majority of the cluster had other data than this member. Take it only if you know that its data is "
@@ -116,35 +110,29 @@ Printed salvage_from(std::string_view base, PosixFiles& data, const server::Conf
   if (!base.empty()) {
     storage::EnginesLmdb engines(data, configuration.data_dir,
                                  {.file_bytes_max = configuration.member.config.limits.engine_file_bytes_max});
-    auto engine = engines.open_to_read(base);
-    if (!engine) return engine.error();
-    auto image = storage::load_image(*engine.value());
-    if (!image) return image.error();
-    if (image.value()) member.state = {*std::move(image.value()), std::move(engine).value()};
+    auto engine = TRY(engines.open_to_read(base));
+    auto image = TRY(storage::load_image(*engine));
+    if (image) member.state = {*std::move(image), std::move(engine)};
   }
   const bool is_apart = !configuration.wal_dir.empty();
-  const auto files = PosixFiles::open_existing(is_apart ? configuration.wal_dir : configuration.data_dir);
-  if (!files) return files.error();
-  auto log = storage::salvage_log(*files.value(), is_apart ? "" : storage::wal_directory, member.state.applied);
-  if (!log) return log.error();
-  member.tail = std::move(log.value().entries);
+  const auto files = TRY(PosixFiles::open_existing(is_apart ? configuration.wal_dir : configuration.data_dir));
+  auto log = TRY(storage::salvage_log(*files, is_apart ? "" : storage::wal_directory, member.state.applied));
+  member.tail = std::move(log.entries);
   // A staged snapshot is complete only if the log has its mark (law 3).
-  if ((base == storage::staged_file && !log.value().has_mark) || (member.state.empty() && member.tail.empty()))
+  if ((base == storage::staged_file && !log.has_mark) || (member.state.empty() && member.tail.empty()))
     return Printout();
 
   std::string report;
-  for (const std::string& sentence : log.value().damage) report += sentence + "\n";
+  for (const std::string& sentence : log.damage) report += sentence + "\n";
   report += "Entries from the checkpoint: " + std::to_string(member.state.applied.index.value()) +
             ", from the log: " + std::to_string(member.tail.size()) + ".\n";
-  Printed saved = save_to(target, member, progress);
-  if (!saved) return saved.error();
-  report += saved.value().text;
+  Printout saved = TRY(save_to(target, member, progress));
+  report += saved.text;
   const LogIndex end = member.state.applied.index;
-  JsonText& json = saved.value().json;
-  json.number("lost_entries", std::max(end, log.value().reached).value() - end.value())
-      .strings("log_damage", log.value().damage);
-  if (end < log.value().reached) {
-    report += "Entries " + std::to_string(end.next().value()) + " to " + std::to_string(log.value().reached.value()) +
+  JsonText& json = saved.json;
+  json.number("lost_entries", std::max(end, log.reached).value() - end.value()).strings("log_damage", log.damage);
+  if (end < log.reached) {
+    report += "Entries " + std::to_string(end.next().value()) + " to " + std::to_string(log.reached.value()) +
               " are lost, because the log has a hole.\n";
   }
   return Printout{report + "The state is whole up to that revision. Later writes may be lost, acknowledged ones too.\n",
@@ -153,9 +141,8 @@ Printed salvage_from(std::string_view base, PosixFiles& data, const server::Conf
 
 /// Tries the newest base first. It takes no lock, because that would write to the directory.
 Printed salvage(const server::Configuration& configuration, const SnapshotTarget& target, ProgressLines& progress) {
-  const auto opened = PosixFiles::open_existing(configuration.data_dir);
-  if (!opened) return opened.error();
-  PosixFiles& data = *opened.value();
+  const auto opened = TRY(PosixFiles::open_existing(configuration.data_dir));
+  PosixFiles& data = *opened;
   if (PosixFiles::is_locked(data.full_path("lock"))) {
     return StorageError{"another process is using " + configuration.data_dir,
                         "for a running member, use 'etcdctl snapshot save'"};
@@ -185,10 +172,9 @@ Printed salvage(const server::Configuration& configuration, const SnapshotTarget
 Printed run_revert(const cli::Arguments& flags, const server::Configuration& configuration, ProgressLines& progress) {
   const std::string& data_dir = configuration.data_dir;
   const AsOwner owner(data_dir, AsOwner::Keeps::reading);
-  const auto opened = open_stopped(configuration);
-  if (!opened) return opened.error();
-  PosixFiles& files = *opened.value();
-  if (const StorageStatus status = backup::finish_swap(files); !status) return status.error();
+  const auto opened = TRY(open_stopped(configuration));
+  PosixFiles& files = *opened;
+  TRY(backup::finish_swap(files));
   JsonText json;
   json.string("data_dir", data_dir).flag("reverted", !backup::belongs_to_etcd(files));
   if (backup::belongs_to_etcd(files))
@@ -196,27 +182,23 @@ Printed run_revert(const cli::Arguments& flags, const server::Configuration& con
   if (files.exists(storage::outdated_path)) {
     return port::outdated_error().prefixed("cannot revert " + data_dir + ": ");
   }
-  StorageResult<std::string> version =
-      flags.text("etcd-version").empty() ? backup::converted_from(files) : flags.text("etcd-version");
-  if (!version) return version.error();
-  if (!backup::can_revert_to(version.value())) {
-    return StorageError{(version.value().empty() ? data_dir + " does not say from which etcd it came"
-                                                 : "there is no way back to etcd " + version.value()),
+  std::string version =
+      TRY(flags.text("etcd-version").empty() ? backup::converted_from(files) : flags.text("etcd-version"));
+  if (!backup::can_revert_to(version)) {
+    return StorageError{(version.empty() ? data_dir + " does not say from which etcd it came"
+                                         : "there is no way back to etcd " + version),
                         "give --etcd-version 3.5, 3.6 or 3.7"};
   }
-  auto member = read_stopped(files, configuration, progress);
-  if (!member) return member.error();
-  json.string("etcd_version", version.value()).number("uncommitted_entries", member.value().tail.size());
-  json.number("revision", member.value().state.store().current_revision().value());
-  const std::string summary =
-      "Revision " + std::to_string(member.value().state.store().current_revision().value()) +
-      ", entries that are not known to be committed: " + std::to_string(member.value().tail.size());
-  const StorageResult<std::string> suffix =
-      backup::revert(files, std::move(member).value(), version.value(), &progress);
+  auto member = TRY(read_stopped(files, configuration, progress));
+  json.string("etcd_version", version).number("uncommitted_entries", member.tail.size());
+  json.number("revision", member.state.store().current_revision().value());
+  const std::string summary = "Revision " + std::to_string(member.state.store().current_revision().value()) +
+                              ", entries that are not known to be committed: " + std::to_string(member.tail.size());
+  const StorageResult<std::string> suffix = backup::revert(files, std::move(member), version, &progress);
   if (!suffix) return suffix.error().prefixed("cannot revert " + data_dir + ": ");
   files.adopt_locks();
   const std::string kept = server::kept_files(files, suffix.value());
-  return Printout{summary + ".\n" + data_dir + " is now a data directory of etcd " + version.value() +
+  return Printout{summary + ".\n" + data_dir + " is now a data directory of etcd " + version +
                       ".\nMetaStore's files are kept as " + kept +
                       ". Delete them once etcd serves, and never put them back.\n",
                   json.string("kept", kept)};
@@ -229,16 +211,13 @@ Printed run_save(const cli::Arguments& flags, const server::Configuration& confi
   if (std::error_code error;
       name.empty() || std::filesystem::is_directory(path, error) || std::filesystem::is_other(path, error))
     return StorageError{"'" + file + "' is not the name of a file"};
-  const auto directory = PosixFiles::open_existing(path.has_parent_path() ? path.parent_path() : ".");
-  if (!directory) return directory.error();
-  const SnapshotTarget target{*directory.value(), name + ".unfinished-0"};
-  Printed report =
-      flags.is_on("salvage") ? salvage(configuration, target, progress) : save_whole(configuration, target, progress);
-  if (!report) return report.error();
-  const StorageResult<std::string> kept = replace_backup(target.files, target.name, name, false);
-  if (!kept) return kept.error();
-  if (!kept.value().empty()) std::fprintf(stderr, "metastore: warning: %s\n", kept.value().c_str());
-  return Printout{report.value().text + "Snapshot saved at " + file + "\n", report.value().json.string("file", file)};
+  const auto directory = TRY(PosixFiles::open_existing(path.has_parent_path() ? path.parent_path() : "."));
+  const SnapshotTarget target{*directory, name + ".unfinished-0"};
+  Printout report = TRY(flags.is_on("salvage") ? salvage(configuration, target, progress)
+                                               : save_whole(configuration, target, progress));
+  const std::string kept = TRY(replace_backup(target.files, target.name, name, false));
+  if (!kept.empty()) std::fprintf(stderr, "metastore: warning: %s\n", kept.c_str());
+  return Printout{report.text + "Snapshot saved at " + file + "\n", report.json.string("file", file)};
 }
 
 }  // namespace metastore::tools

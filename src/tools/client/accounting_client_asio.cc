@@ -9,7 +9,7 @@
 namespace metastore::tools {
 
 Status<std::string> AccountingClient::open() {
-  if (const auto asked = obtain_password(settings_); !asked) return asked;
+  TRY(obtain_password(settings_));
   if (!asks_cluster_ && std::ranges::none_of(settings_.endpoints, &Url::is_encrypted)) return Done{};
   return networks_.open_tls(settings_.tls);
 }

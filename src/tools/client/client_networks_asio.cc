@@ -25,11 +25,10 @@ Status<std::string> obtain_password(ClientSettings& settings) {
 }
 
 Status<std::string> ClientNetworks::open_tls(const net::TlsSettings& settings) {
-  auto contexts = net::TlsContexts::open(settings);
-  if (!contexts) return contexts.error();
+  auto contexts = TRY(net::TlsContexts::open(settings));
   std::vector<std::unique_ptr<port::Worker>> workers;
   workers.push_back(std::make_unique<net::WorkerAsio>(loop_, "tls-handshake"));
-  tls_ = std::make_unique<net::TlsNetwork>(std::move(contexts).value(), net::TlsPorts{loop_, network_, *this},
+  tls_ = std::make_unique<net::TlsNetwork>(std::move(contexts), net::TlsPorts{loop_, network_, *this},
                                            std::move(workers), "");
   return Done{};
 }

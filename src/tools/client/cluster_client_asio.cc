@@ -21,7 +21,7 @@ bool is_passing(const server::CallFailure& failure) {
 Status<server::CallFailure> ClusterClient::connect() {
   const Url& url = settings_.endpoints[endpoint_];
   client_ = std::make_unique<server::BlockingClient>(networks_.loop(), url, message_bytes_max_);
-  if (auto connected = client_->connect(networks_.to(url), settings_.dial_timeout); !connected) return connected;
+  TRY(client_->connect(networks_.to(url), settings_.dial_timeout));
   const Status<server::CallFailure> known = sign_in();
   return known && check_member_ ? check_member_() : known;
 }

@@ -39,10 +39,10 @@ class ClusterClient {
   server::BlockingClient& connection() { return *client_; }
   template <typename Request, typename Response>
   Status<server::CallFailure> call(const std::string& method, const Request& request, Response& response) {
-    const auto bytes = client_->call("/etcdserverpb." + method, request.SerializeAsString(), settings_.command_timeout);
-    if (!bytes) return bytes.error();
+    const auto bytes =
+        TRY(client_->call("/etcdserverpb." + method, request.SerializeAsString(), settings_.command_timeout));
     has_answered_ = true;
-    if (!response.ParseFromArray(bytes.value().data(), static_cast<int>(bytes.value().size()))) return foreign_answer();
+    if (!response.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return foreign_answer();
     return Done{};
   }
   const Url& url() const { return settings_.endpoints[endpoint_]; }

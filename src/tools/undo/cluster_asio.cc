@@ -149,9 +149,8 @@ Answer<Page> Cluster::read(const KeySpan& span, Revision revision) {
 }
 
 Answer<std::optional<KeyState>> Cluster::get(const std::string& key, Revision revision) {
-  Answer<Page> page = read(KeySpan::of_key(key), revision);
-  if (!page) return page.error();
-  return page.value().keys.empty() ? std::optional<KeyState>() : std::move(page.value().keys.front());
+  Page page = TRY(read(KeySpan::of_key(key), revision));
+  return page.keys.empty() ? std::optional<KeyState>() : std::move(page.keys.front());
 }
 
 Answer<bool> Cluster::may_read(const KeySpan& span) {
@@ -323,7 +322,7 @@ Answer<Changes> Cluster::settle(const Difference& written, const Selection& sele
   if (!status) return "stopped at the key " + to_notation(written.key) + ": " + sentence(status.error());
   const Revisions since{seen_.next(), Revision(response.header().revision())};
   Changes changes(std::exchange(seen_, since.last));
-  if (const Step read = read_changes(selection, since.last, progress, changes); !read) return read.error();
+  TRY(read_changes(selection, since.last, progress, changes));
   if (changes.unknown(since))
     return "a compaction hides whether " + to_notation(written.key) + " and the next keys were written";
   return changes;
@@ -341,12 +340,11 @@ Answer<std::vector<std::optional<bool>>> Cluster::write_each(std::span<const Wri
   std::vector<std::optional<bool>> outcomes(writes.size());
   // After a failure, the window is not sent again. It may be too large for a slow link.
   const auto send = [&]() -> Status<server::CallFailure> {
-    const auto results = connection().call_all("/etcdserverpb.KV/Txn", requests, settings().command_timeout);
-    if (!results) return results.error();
+    const auto results = TRY(connection().call_all("/etcdserverpb.KV/Txn", requests, settings().command_timeout));
     Revision last = seen_;
     for (std::size_t i = 0; i < writes.size(); ++i) {
-      const auto response = response_of(results.value()[i]);
-      if (results.value()[i].code == StatusCode::permission_denied) outcomes[i] = false;
+      const auto response = response_of(results[i]);
+      if (results[i].code == StatusCode::permission_denied) outcomes[i] = false;
       if (response) outcomes[i] = response->succeeded();
       if (response) last = std::max(last, Revision(response->header().revision()));
     }

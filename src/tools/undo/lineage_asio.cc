@@ -47,15 +47,15 @@ Step sample_keys(const KeySource& source, const KeySource& store, const std::vec
     SpanReader saved(source, span);
     SpanReader stored(store, span);
     for (SpanReader* reader : {&saved, &stored}) {
-      if (Step moved = reader->seek(span.from); !moved) return moved;
+      TRY(reader->seek(span.from));
     }
     evidence.has_equal_counts &= saved.count() == stored.count();
     while (const KeyState* const one = stored.current()) {
-      if (Step moved = saved.seek(one->key); !moved) return moved;
+      TRY(saved.seek(one->key));
       evidence.add(*one, saved.at(one->key), source.revision);
       bytes += one->key.size() + one->value.size();
       if (++keys >= sampled_keys_max || bytes >= sampled_bytes_max) return Done{};
-      if (Step moved = stored.seek(one->key + '\0'); !moved) return moved;
+      TRY(stored.seek(one->key + '\0'));
     }
   }
   return Done{};
@@ -65,11 +65,10 @@ Answer<KeyEvidence> compare_keys(const KeySource& source, const Selection& selec
                                  Cluster& cluster) {
   const KeySource store = history_source(cluster, revision);
   KeyEvidence evidence;
-  if (Step read = sample_keys(source, store, selection.spans(), evidence); !read) return read.error();
+  TRY(sample_keys(source, store, selection.spans(), evidence));
   const KeySpan all = KeySpan::of_prefix("");
-  const Answer<bool> may_read = cluster.may_read(all);
-  if (!may_read) return may_read.error();
-  if (Step read = may_read.value() ? sample_keys(source, store, {all}, evidence) : Done{}; !read) return read.error();
+  const bool may_read = TRY(cluster.may_read(all));
+  TRY(may_read ? sample_keys(source, store, {all}, evidence) : Done{});
   return evidence;
 }
 
@@ -79,27 +78,25 @@ Answer<HistoryDoubt> doubt_common_history(const KeySource& source, const Selecti
                                           Cluster& cluster) {
   if (source.revision > now) return HistoryDoubt{"The store has not reached the restore point."};
   // The oldest state has the most keys of the source's time, also those that were deleted since.
-  const Answer<Revision> oldest = cluster.oldest_readable(selection.spans().front().from, {source.revision, now});
-  if (!oldest) return oldest.error();
-  Answer<KeyEvidence> compared = compare_keys(source, selection, oldest.value(), cluster);
-  const bool is_same_revision = compared && oldest.value() == source.revision;
+  const Revision oldest = TRY(cluster.oldest_readable(selection.spans().front().from, {source.revision, now}));
+  Answer<KeyEvidence> compared = compare_keys(source, selection, oldest, cluster);
+  const bool is_same_revision = compared && oldest == source.revision;
   // A compaction may have come meanwhile.
   if (!compared) compared = compare_keys(source, selection, Revision(), cluster);
   if (!compared) return compared.error();
   const KeyEvidence& keys = compared.value();
 
   // A store that was restored from an older backup lacks the last changes of the source.
-  const bool is_bumped = oldest.value().value() - source.revision.value() >= bump_revisions_min;
+  const bool is_bumped = oldest.value() - source.revision.value() >= bump_revisions_min;
   if (is_bumped && keys.conflicting.empty() && !keys.equal.empty()) return HistoryDoubt{};
   if (const std::string& key = keys.conflicting.empty() ? keys.differing : keys.conflicting; !key.empty())
     return HistoryDoubt{"The key " + to_notation(key) + " has another past in the store."};
   if (is_same_revision) return HistoryDoubt{keys.has_equal_counts ? "" : "The store had other keys at that revision."};
   if (keys.equal.size() >= convincing_keys_min) return HistoryDoubt{};
-  const Answer<std::vector<MemberId>> ids = cluster.member_ids();
-  if (!ids) return ids.error();
+  const std::vector<MemberId> ids = TRY(cluster.member_ids());
   const auto is_in_source = [&](MemberId id) { return source.members.find(id) != nullptr; };
-  return HistoryDoubt{
-      std::ranges::any_of(ids.value(), is_in_source) ? "" : "They share no member, and too few unchanged keys."};
+  return HistoryDoubt{std::ranges::any_of(ids, is_in_source) ? ""
+                                                             : "They share no member, and too few unchanged keys."};
 }
 
 }  // namespace metastore::tools::undo

@@ -119,7 +119,7 @@ Answer<std::size_t> read_archived_changes(ArchiveCommand command, const Selectio
     if (status) status = add_changes(replay.state(), entry.stamp.revision, entry.stamp.time, selection, changes);
   });
   if (!history) return history.error().message();
-  if (!status) return status.error();
+  TRY(status);
   return history.value();
 }
 

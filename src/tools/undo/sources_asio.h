@@ -33,9 +33,7 @@ class SpanReader {
     while (at_ < page_.keys.size() && page_.keys[at_].key < key) ++at_;
     if (at_ < page_.keys.size() || !page_.has_more) return Done{};
     rest_.from = key;
-    Answer<Page> page = source_.read(rest_, source_.revision);
-    if (!page) return page.error();
-    page_ = std::move(page).value();
+    page_ = TRY(source_.read(rest_, source_.revision));
     at_ = 0;
     return Done{};
   }

@@ -100,16 +100,13 @@ class Undo {
   Answer<Revision> current_revision() { return cluster_.current_revision(selection_.spans().front().from); }
 
   Step open_cluster() {
-    if (Step opened = cluster_.open(); !opened) return opened;
+    TRY(cluster_.open());
     if (selection_.is_namespace()) {
-      const Answer<bool> may_read = cluster_.may_read(selection_.spans().front());
-      if (!may_read) return may_read.error();
-      if (!may_read.value())
+      const bool may_read = TRY(cluster_.may_read(selection_.spans().front()));
+      if (!may_read)
         return "permission denied: --namespace reads all of " + to_notation(command_.root) + "; select with --prefix";
     }
-    const Answer<Revision> now = current_revision();
-    if (!now) return now.error();
-    now_ = now.value();
+    now_ = TRY(current_revision());
     const Revision newest = command_.reads_history() ? std::max(until(), command_.revision.value_or(until())) : until();
     if (newest > now_)
       return "revision " + number_text(newest) + " is in the future; the store is at " + number_text(now_);
@@ -120,11 +117,10 @@ class Undo {
   Step open_source() {
     if (!command_.snapshot.empty()) return open_snapshot();
     if (!command_.has_point) {
-      if (Step read = read_changes(Revision(1)); !read) return read;
-      const Answer<Revision> point = find_point();
-      if (!point) return point.error();
-      source_.revision = point.value();
-      archive_.to = {archive::Target::Kind::revision, point.value().value()};
+      TRY(read_changes(Revision(1)));
+      const Revision point = TRY(find_point());
+      source_.revision = point;
+      archive_.to = {archive::Target::Kind::revision, point.value()};
     }
     Answer<KeySource> source = command_.reads_history()
                                    ? history_source(cluster_, command_.revision.value_or(source_.revision))
@@ -141,17 +137,13 @@ class Undo {
     const std::string& path = command_.snapshot;
     // A running etcd holds a lock on its database.
     if (storage::PosixFiles::is_locked(path)) return path + " is in use; take a snapshot with 'etcdctl snapshot save'";
-    auto source = snapshot_source(path, check, command_.revision, progress_);
-    if (!source) return source.error();
-    source_ = std::move(source).value();
+    source_ = TRY(snapshot_source(path, check, command_.revision, progress_));
     if (command_.has_point || !selection_.is_namespace()) return read_changes(source_.revision);
-    if (Step read = read_changes(Revision(1)); !read) return read;
-    const Answer<bool> is_later = is_snapshot_after_deletion();
-    if (!is_later) return is_later.error();
-    if (!is_later.value()) return Done{};
-    const Answer<Revision> point = find_point();
-    if (!point) return point.error();
-    source_.revision = std::min(source_.revision, point.value());
+    TRY(read_changes(Revision(1)));
+    const bool is_later = TRY(is_snapshot_after_deletion());
+    if (!is_later) return Done{};
+    const Revision point = TRY(find_point());
+    source_.revision = std::min(source_.revision, point);
     return Done{};
   }
 
@@ -164,26 +156,20 @@ class Undo {
     if (marks.empty() || marks.back().revision >= source_.revision) return false;
     if (!marks.back().until || marks.back().until > source_.revision) return true;
     // That deletion was over. A compaction may hide a later one.
-    const auto now = cluster_.get(selection_.namespace_key());
-    if (!now) return now.error();
-    return now.value() && now.value()->created <= source_.revision &&
-           mark_of(now.value()->value) != DeletionMark::present;
+    const auto now = TRY(cluster_.get(selection_.namespace_key()));
+    return now && now->created <= source_.revision && mark_of(now->value) != DeletionMark::present;
   }
 
   /// Takes them from the archive or the snapshot, and the rest from the store's history.
   Step read_changes(Revision after) {
     changes_ = Changes(after);
     if (!archive_.directories.empty()) {
-      const Answer<std::size_t> history = read_archived_changes(archive_, selection_, changes_);
-      if (!history) return history.error();
-      archive_.history = history.value();
+      archive_.history = TRY(read_archived_changes(archive_, selection_, changes_));
       archived_ = changes_.end();
     } else if (!command_.snapshot.empty()) {
-      if (Step read = source_.read_changes(selection_, changes_); !read) return read;
+      TRY(source_.read_changes(selection_, changes_));
     }
-    const Answer<Revision> now = current_revision();
-    if (!now) return now.error();
-    now_ = now.value();
+    now_ = TRY(current_revision());
     return cluster_.read_changes(selection_, now_, progress_, changes_);
   }
 
@@ -241,9 +227,8 @@ class Undo {
   /// A namespace that is missing or terminating at the earlier point would not stay back.
   Step require_namespace() const {
     if (!selection_.is_namespace()) return Done{};
-    const Answer<Page> page = source_.read(KeySpan::of_key(selection_.namespace_key()), source_.revision);
-    if (!page) return page.error();
-    const std::vector<KeyState>& keys = page.value().keys;
+    const Page page = TRY(source_.read(KeySpan::of_key(selection_.namespace_key()), source_.revision));
+    const std::vector<KeyState>& keys = page.keys;
     if (!keys.empty() && mark_of(keys.front().value) != DeletionMark::present) return Done{};
     return to_notation(selection_.namespace_key()) + (keys.empty() ? " does not exist" : " is already terminating") +
            " at revision " + number_text(source_.revision) + " of " + source_.name +
@@ -253,15 +238,13 @@ class Undo {
 
   Step check_namespace() {
     if (!selection_.is_namespace()) return Done{};
-    if (Step sound = require_namespace(); !sound) return sound;
+    TRY(require_namespace());
     const std::vector<Offer> marks = Deletions(changes_, until()).marks(selection_.namespace_key());
     const auto first = std::ranges::lower_bound(marks, source_.revision, {}, &Offer::revision);
-    const auto now = cluster_.get(selection_.namespace_key());
-    if (!now) return now.error();
+    const auto now = TRY(cluster_.get(selection_.namespace_key()));
     if (first != marks.end()) {
       wishes_.marks_from = first->revision.next();
-    } else if (now.value() && now.value()->modified > source_.revision &&
-               mark_of(now.value()->value) != DeletionMark::absent) {
+    } else if (now && now->modified > source_.revision && mark_of(now->value) != DeletionMark::absent) {
       wishes_.marks_from = source_.revision.next();
     }
     return Done{};
@@ -270,7 +253,7 @@ class Undo {
   Step make_plan() {
     Planner planner(wishes_, until());
     for (const KeySpan& span : selection_.spans()) {
-      if (Step compared = compare(span, planner); !compared) return compared;
+      TRY(compare(span, planner));
     }
     plan_ = std::move(planner).finish();
     return Done{};
@@ -284,7 +267,7 @@ class Undo {
     std::optional<storage::ProgressMeter> progress;
     for (std::string key = span.from;; key = selection_.next(key)) {
       for (SpanReader* cursor : {&then, &now}) {
-        if (Step moved = cursor->seek(key); !moved) return moved;
+        TRY(cursor->seek(key));
       }
       if (!progress) progress.emplace(&progress_, "comparing keys", then.count() + now.count());
       if (!then.current() && !now.current()) return Done{};
@@ -297,11 +280,10 @@ class Undo {
 
   /// These keys stay deleted: a client has deleted them after the point that the user has seen.
   Step skip_later_deletions() {
-    const Answer<Revision> now = current_revision();
-    if (!now) return now.error();
-    const Revisions since{until().next(), now.value()};
+    const Revision now = TRY(current_revision());
+    const Revisions since{until().next(), now};
     Changes later(until());
-    if (Step read = cluster_.read_changes(selection_, since.last, progress_, later); !read) return read;
+    TRY(cluster_.read_changes(selection_, since.last, progress_, later));
     plan_.skip_deleted(later, since);
     const std::optional<Revisions> compacted = later.unknown(since);
     if (compacted) plan_.skip_deleted(changes_, *compacted);
@@ -319,11 +301,10 @@ class Undo {
 
   /// The same for deletions since the last search, because the preview and the writes can take long.
   Step skip_new_deletions(PlanWriter& writer) {
-    const Answer<Revision> now = current_revision();
-    if (!now) return now.error();
-    const Revisions since{searched_.next(), now.value()};
+    const Revision now = TRY(current_revision());
+    const Revisions since{searched_.next(), now};
     Changes later(std::exchange(searched_, since.last));
-    if (Step read = cluster_.read_changes(selection_, since.last, progress_, later); !read) return read;
+    TRY(cluster_.read_changes(selection_, since.last, progress_, later));
     writer.skip_deleted(later, since);
     const std::optional<Revisions> gap = later.unknown(since);
     if (!gap || command_.ignores_unknown_deletions) return Done{};
@@ -336,23 +317,21 @@ class Undo {
     if (!selection_.is_namespace() || plan_.writes() == 0) return Done{};
     const auto one = std::ranges::find(plan_.differences, selection_.namespace_key(), &Difference::key);
     if (one == plan_.differences.end() || one->verdict != Verdict::skip_later) return Done{};
-    const auto now = cluster_.get(one->key);
-    if (!now) return now.error();
-    if (now.value() && mark_of(now.value()->value) != DeletionMark::present) return Done{};
+    const auto now = TRY(cluster_.get(one->key));
+    if (now && mark_of(now->value) != DeletionMark::present) return Done{};
     return to_notation(one->key) + " has changed after revision " + number_text(until()) + ", so it would stay " +
-           (now.value() ? "terminating" : "deleted") + "; give --revision=" + number_text(source_.revision) +
+           (now ? "terminating" : "deleted") + "; give --revision=" + number_text(source_.revision) +
            " without --until";
   }
 
   Step check_source() {
     if (command_.reads_history()) return Done{};
-    const Answer<HistoryDoubt> doubt = doubt_common_history(source_, selection_, now_, cluster_);
-    if (!doubt) return doubt.error();
-    if (doubt.value().reason.empty()) return Done{};
+    const HistoryDoubt doubt = TRY(doubt_common_history(source_, selection_, now_, cluster_));
+    if (doubt.reason.empty()) return Done{};
     warnings_.insert(
         warnings_.begin(),
         {"This cluster shows no common history with " + source_.name + ", which may be of another cluster. " +
-             doubt.value().reason + " The members of the source: " + backup::members_text(source_.members) + ".",
+             doubt.reason + " The members of the source: " + backup::members_text(source_.members) + ".",
          {},
          command_.ignores_unrelated_history ? "" : "--ignore-unrelated-history"});
     return Done{};
@@ -376,26 +355,23 @@ class Undo {
     Instant searches_at = plan_.revives() ? cluster_.now() : Instant::never();
     while (!writer.next().empty()) {
       if (cluster_.now() >= searches_at) {
-        if (Step searched = skip_new_deletions(writer); !searched) return searched;
+        TRY(skip_new_deletions(writer));
         searches_at = cluster_.now() + deletion_search_period;
         if (writer.next().empty()) break;
       }
       std::vector<Write> writes;
       for (const Difference* one : writer.next()) {
-        Answer<Write> write = write_of(*one);
-        if (!write) return write.error();
-        writes.push_back(std::move(write).value());
+        Write write = TRY(write_of(*one));
+        writes.push_back(std::move(write));
       }
       if (writer.is_window()) {
-        const Answer<std::vector<bool>> are_written = write_window(writes);
-        if (!are_written) return are_written.error();
-        progress.advance(static_cast<std::uint64_t>(std::ranges::count(are_written.value(), true)));
-        writer.on_window(are_written.value());
+        const std::vector<bool> are_written = TRY(write_window(writes));
+        progress.advance(static_cast<std::uint64_t>(std::ranges::count(are_written, true)));
+        writer.on_window(are_written);
         continue;
       }
-      const Answer<Outcome> outcome = write_together(writes);
-      if (!outcome) return outcome.error();
-      const std::string& refusal = outcome.value().refusal;
+      const Outcome outcome = TRY(write_together(writes));
+      const std::string& refusal = outcome.refusal;
       if (refusal.empty() || writes.size() == 1) progress.advance(writes.size());
       refusal.empty() ? writer.on_written() : writer.on_refused(refusal);
     }
@@ -410,13 +386,11 @@ class Undo {
       if (outcome.value().lost.empty()) {
         // A client, or an attempt that came late, may have written the same.
         const bool may_be_there = !outcome.value().refusal.empty() && writes.size() == 1;
-        const Answer<bool> is_there = may_be_there ? is_written(writes.front()) : false;
-        if (!is_there) return is_there.error();
-        return is_there.value() ? Outcome() : outcome;
+        const bool is_there = TRY(may_be_there ? is_written(writes.front()) : false);
+        return is_there ? Outcome() : outcome;
       }
-      const Answer<std::vector<bool>> are_written = resolve(writes, std::vector<std::optional<bool>>(writes.size()));
-      if (!are_written) return are_written.error();
-      if (std::ranges::count(are_written.value(), false) == 0) return Outcome();
+      const std::vector<bool> are_written = TRY(resolve(writes, std::vector<std::optional<bool>>(writes.size())));
+      if (std::ranges::count(are_written, false) == 0) return Outcome();
       if (attempts == Cluster::usual_rounds * command_.client.endpoints.size())
         return "stopped at the key " + to_notation(writes.front().difference.key) + ": " + outcome.value().lost;
     }
@@ -442,10 +416,9 @@ class Undo {
     for (const std::optional<bool> outcome : outcomes) {
       const Write& write = writes[are_written.size()];
       const std::span<const Event> events = meanwhile.value().of(write.difference.key);
-      const Answer<bool> is_there =
-          outcome || events.empty() ? outcome.value_or(false) : is_written(write, events.front().revision);
-      if (!is_there) return is_there.error();
-      are_written.push_back(is_there.value());
+      const bool is_there =
+          TRY(outcome || events.empty() ? outcome.value_or(false) : is_written(write, events.front().revision));
+      are_written.push_back(is_there);
     }
     return are_written;
   }
@@ -453,24 +426,21 @@ class Undo {
   Answer<Write> write_of(const Difference& one) {
     Write write{one, one.value.value_or(""), LeaseId()};
     if (one.change != Change::created && !one.value) {
-      Answer<Page> page = source_.read(KeySpan::of_key(one.key), source_.revision);
-      if (!page) return page.error();
-      if (page.value().keys.empty()) return source_.name + " has lost the key " + to_notation(one.key);
-      write.value = std::move(page.value().keys.front().value);
+      Page page = TRY(source_.read(KeySpan::of_key(one.key), source_.revision));
+      if (page.keys.empty()) return source_.name + " has lost the key " + to_notation(one.key);
+      write.value = std::move(page.keys.front().value);
     }
     if (one.change == Change::deleted && one.lease != LeaseId()) {
-      const Answer<bool> lives = cluster_.has_lease(one.lease);
-      if (!lives) return lives.error();
-      if (lives.value()) write.lease = one.lease;
+      const bool lives = TRY(cluster_.has_lease(one.lease));
+      if (lives) write.lease = one.lease;
     }
     return write;
   }
 
   /// Revision 0 is the current one.
   Answer<bool> is_written(const Write& write, Revision revision = {}) {
-    const auto key = cluster_.get(write.difference.key, revision);
-    if (!key) return key.error();
-    return write.difference.change == Change::created ? !key.value() : key.value() && key.value()->value == write.value;
+    const auto key = TRY(cluster_.get(write.difference.key, revision));
+    return write.difference.change == Change::created ? !key : key && key->value == write.value;
   }
 
   const UndoCommand& command_;
@@ -494,10 +464,9 @@ class Undo {
 }  // namespace
 
 cli::Exit run_command(cli::Arguments& arguments) {
-  Result<UndoCommand, cli::Exit> command = command_of(arguments, wall_clock());
-  if (!command) return command.error();
-  if (const auto asked = obtain_password(command.value().client); !asked) return cli::failed(asked.error());
-  return Undo(command.value()).run();
+  UndoCommand command = TRY(command_of(arguments, wall_clock()));
+  if (const auto asked = obtain_password(command.client); !asked) return cli::failed(asked.error());
+  return Undo(command).run();
 }
 
 }  // namespace metastore::tools::undo

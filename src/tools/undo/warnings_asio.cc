@@ -25,25 +25,22 @@ Step warn_of_controllers(const UndoCommand& command, Cluster& cluster, std::vect
   const std::string advice =
       "Stop every kube-controller-manager before you write: its garbage collector deletes objects that come back "
       "before their owners.";
-  const Answer<bool> may_read = cluster.may_read(KeySpan::of_key(key));
-  if (!may_read) return may_read.error();
-  if (!may_read.value()) {
+  const bool may_read = TRY(cluster.may_read(KeySpan::of_key(key)));
+  if (!may_read) {
     warnings.push_back({"The user may not read " + to_notation(key) + ". " + advice});
     return Done{};
   }
-  const auto first = cluster.get(key);
-  if (!first) return first.error();
-  if (!first.value()) {
+  const auto first = TRY(cluster.get(key));
+  if (!first) {
     if (command.selection.is_namespace()) warnings.push_back({"No lease shows whether controllers run. " + advice});
     return Done{};
   }
-  bool runs = is_held_lease(first.value()->value, wall_clock());
+  bool runs = is_held_lease(first->value, wall_clock());
   // The lease may be encrypted, and the clocks may differ.
   for (int poll = 0; poll < lease_polls && !runs; ++poll) {
     cluster.pause(lease_poll_period);
-    const auto again = cluster.get(key);
-    if (!again) return again.error();
-    runs = again.value() && again.value()->modified != first.value()->modified;
+    const auto again = TRY(cluster.get(key));
+    runs = again && again->modified != first->modified;
   }
   if (runs) {
     warnings.push_back({"A controller manager has just renewed its lease. " + advice +
@@ -58,13 +55,12 @@ Step warn_of_controllers(const UndoCommand& command, Cluster& cluster, std::vect
 enum class KeyUse : std::uint8_t { used, retired, no_values, unreadable };
 
 Answer<KeyUse> key_use(Cluster& cluster, const KeySpan& resource, const std::string& encryption_key) {
-  const Answer<bool> may_read = cluster.may_read(resource);
-  if (!may_read) return may_read.error();
-  if (!may_read.value()) return KeyUse::unreadable;
+  const bool may_read = TRY(cluster.may_read(resource));
+  if (!may_read) return KeyUse::unreadable;
   const KeySource live = history_source(cluster, Revision());
   SpanReader cursor(live, resource);
   for (std::string key = resource.from;; key = cursor.current()->key + '\0') {
-    if (const Step moved = cursor.seek(key); !moved) return moved.error();
+    TRY(cursor.seek(key));
     if (cursor.current() == nullptr) return key == resource.from ? KeyUse::no_values : KeyUse::retired;
     if (encryption_key_of(cursor.current()->value) == encryption_key) return KeyUse::used;
   }
@@ -79,15 +75,14 @@ Step warn_of_encryption(const UndoCommand& command, const UndoPlan& plan, Cluste
       keys_by_use[{std::string(object->resource), one.encryption_key}].push_back(one.key);
   }
   for (auto& [use, keys] : keys_by_use) {
-    const Answer<KeyUse> found = key_use(cluster, KeySpan::of_prefix(use.first), use.second);
-    if (!found) return found.error();
+    const KeyUse found = TRY(key_use(cluster, KeySpan::of_prefix(use.first), use.second));
     const std::string text = "These values are encrypted with " + to_notation(use.second) +
                              ". An apiserver whose encryption configuration lacks that key does not become ready. ";
-    if (found.value() == KeyUse::unreadable) {
+    if (found == KeyUse::unreadable) {
       warnings.push_back({text + "The user may not read " + to_notation(use.first) + " to compare.", std::move(keys)});
-    } else if (found.value() == KeyUse::no_values) {
+    } else if (found == KeyUse::no_values) {
       warnings.push_back({text + to_notation(use.first) + " has no live value to compare.", std::move(keys)});
-    } else if (found.value() == KeyUse::retired) {
+    } else if (found == KeyUse::retired) {
       warnings.push_back({text + "No live value in " + to_notation(use.first) + " uses it.", std::move(keys),
                           needed_flag(command, command.ignores_encryption_keys, "--ignore-encryption-keys")});
     }

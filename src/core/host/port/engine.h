@@ -76,9 +76,8 @@ class Engine : public RecordSource {
   /// The same in one call.
   StorageResult<std::string> defragment() {
     for (;;) {
-      StorageResult<std::optional<std::string>> result = defragment_some(16 << 20, 0);
-      if (!result) return result.error();
-      if (result.value()) return *std::move(result).value();
+      std::optional<std::string> result = TRY(defragment_some(16 << 20, 0));
+      if (result) return *std::move(result);
     }
   }
 

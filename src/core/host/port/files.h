@@ -75,7 +75,7 @@ class File {
     static constexpr std::array<char, 4096> zeros{};
     for (; begin < end; begin += zeros.size()) {
       const BytesView part(zeros.data(), std::min<std::uint64_t>(zeros.size(), end - begin));
-      if (const StorageStatus status = write_at(begin, {&part, 1}); !status) return status;
+      TRY(write_at(begin, {&part, 1}));
     }
     return Done{};
   }

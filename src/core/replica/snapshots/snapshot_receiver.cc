@@ -77,12 +77,10 @@ Status<std::string> SnapshotReceiver::take_some(Effects& effects) {
     transfer.waiting.pop_front();
     transfer.waiting_bytes -= part.rows.size();
     bytes_left -= std::min<std::uint64_t>(bytes_left, part.rows.size());
-    if (Status<std::string> taken = take_part(part, effects); !taken) return taken;
+    TRY(take_part(part, effects));
   }
   if (!transfer.has_last || transfer.is_finished) return Done{};
-  const Result<bool, std::string> finished = finish_some();
-  if (!finished) return finished.error();
-  transfer.is_finished = finished.value();
+  transfer.is_finished = TRY(finish_some());
   return Done{};
 }
 

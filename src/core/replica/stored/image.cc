@@ -137,8 +137,7 @@ Status<RowError> Image::take_alarm(BytesView key, BytesView value) {
 }
 
 Status<std::string> Image::finish() {
-  const Result<bool, std::string> finished = finish_some(std::numeric_limits<std::uint64_t>::max());
-  if (!finished) return finished.error();
+  TRY(finish_some(std::numeric_limits<std::uint64_t>::max()));
   return Done{};
 }
 

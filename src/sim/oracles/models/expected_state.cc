@@ -33,10 +33,9 @@ port::StorageStatus visit_messages(const mvcc::Store& store, port::RecordSource*
     std::vector<mvcc::Record> records;
     for (std::uint64_t bytes = 0; next != all.end() && bytes < batch_bytes; ++next)
       bytes += records.emplace_back(next->second).size();
-    const auto messages = recorder::recall_messages(store.values(), records, disk);
-    if (!messages) return messages.error();
-    if (!messages.value()) return port::StorageError{"a value was compacted and erased"};
-    for (std::size_t i = 0; i < records.size(); ++i) visit(records[i], (*messages.value())[i].view());
+    const auto messages = TRY(recorder::recall_messages(store.values(), records, disk));
+    if (!messages) return port::StorageError{"a value was compacted and erased"};
+    for (std::size_t i = 0; i < records.size(); ++i) visit(records[i], (*messages)[i].view());
   }
   return Done{};
 }
@@ -110,7 +109,7 @@ port::StorageStatus ExpectedState::adopt(const Replica& replica, const explain::
     model_.restore(change);
     if (revision >= compacted_ && revision > known) news[revision].push_back(std::move(change));
   });
-  if (!status) return status;
+  TRY(status);
   append_news();
 
   leases_.clear();
