@@ -82,17 +82,14 @@ class Gateway final : public port::ClientExecutor, public port::Acceptor, privat
   const ClientConnections& clients() const { return connections_; }
 
   const port::MemberFacts& facts() const { return facts_; }
-  MemoryBudget& budget() { return budget_; }
-  const MemoryBudget& budget() const { return budget_; }
+  auto& budget(this auto& self) { return self.budget_; }
   /// Whether all clients have left, and their calls have ended.
   bool is_unused() const { return connections_.empty() && calls_.empty(); }
   /// The first byte count that differs from what is really held, or "". It visits all connections and calls.
   std::string miscount() const;
-  CallTable& calls() { return calls_; }
-  const CallTable& calls() const { return calls_; }
+  auto& calls(this auto& self) { return self.calls_; }
   const CallCounts& call_counts() const { return calls_.counts(); }
-  PageCounts& page_counts() { return page_counts_; }
-  const PageCounts& page_counts() const { return page_counts_; }
+  auto& page_counts(this auto& self) { return self.page_counts_; }
 
   // For connections.
 

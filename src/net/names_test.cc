@@ -154,7 +154,7 @@ struct Caller final : port::Connector {
 
 struct Fixture {
   Fixture() : names(loop), network(std::in_place, loop, names.address()) {
-    listener = std::move(network->listen("127.0.0.1", 0, server)).value();
+    listener = network->listen("127.0.0.1", 0, server).value();
     listener->accept();
     port = static_cast<ListenerAsio&>(*listener).port();
     here = "127.0.0.1:" + std::to_string(port);

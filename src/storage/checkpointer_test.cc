@@ -150,7 +150,7 @@ TEST_CASE("erases follow their checkpoint in slices, and end when a snapshot rep
   ManualWorker worker;
   RecordingInbox inbox;
   const Limits limits{.upkeep_slice_bytes = 1'000, .upkeep_rest_us = 0};
-  Checkpointer checkpointer(std::move(disk.open()).value(), worker, inbox, limits, inbox.loop);
+  Checkpointer checkpointer(disk.open().value(), worker, inbox, limits, inbox.loop);
   const auto work = [&] {
     worker.run();
     worker.done();
@@ -183,7 +183,7 @@ TEST_CASE("waiting parts of a snapshot share a write, and replace the engine's r
   disk.tables[Table::state]["former"] = "v";
   ManualWorker worker;
   RecordingInbox inbox;
-  Checkpointer checkpointer(std::move(disk.open()).value(), worker, inbox, Limits(), inbox.loop);
+  Checkpointer checkpointer(disk.open().value(), worker, inbox, Limits(), inbox.loop);
   const auto work = [&] {
     worker.run();
     worker.done();

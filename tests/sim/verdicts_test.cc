@@ -119,7 +119,7 @@ TEST_CASE("storage/boots-or-refuses rejects a member that keeps running on a fai
     Rig rig;
     {
       // Lets an access from outside fail, so that the member cannot notice it.
-      auto file = std::move(rig.machine.files().open("member/other", port::OpenMode::create)).value();
+      auto file = rig.machine.files().open("member/other", port::OpenMode::create).value();
       rig.machine.files().break_at(0, DiskFault::sync_error);
       CHECK_FALSE(file->sync().ok());
       if (is_tried_again) CHECK(file->sync().ok());

@@ -20,17 +20,10 @@ class [[nodiscard]] Result {
   explicit operator bool() const { return ok(); }
 
   /// Requires: ok().
-  T& value() & {
-    ASSERT(ok());
-    return *state_.template as<T>();
-  }
-  const T& value() const& {
-    ASSERT(ok());
-    return *state_.template as<T>();
-  }
-  T&& value() && {
-    ASSERT(ok());
-    return std::move(*state_.template as<T>());
+  template <typename Self>
+  auto&& value(this Self&& self) {
+    ASSERT(self.ok());
+    return std::forward_like<Self>(*self.state_.template as<T>());
   }
   /// Requires: !ok().
   const E& error() const {

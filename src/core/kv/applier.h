@@ -56,16 +56,11 @@ class Applier {
   explicit Applier(const mvcc::Residence& residence = {});
   ~Applier();
 
-  const mvcc::Store& store() const { return store_; }
-  mvcc::Store& store() { return store_; }
-  lease::Lessor& lessor() { return lessor_; }
-  const lease::Lessor& lessor() const { return lessor_; }
-  Alarms& alarms() { return alarms_; }
-  const Alarms& alarms() const { return alarms_; }
-  auth::Accounts& accounts() { return accounts_; }
-  const auth::Accounts& accounts() const { return accounts_; }
-  auth::Tokens& tokens() { return tokens_; }
-  const auth::Tokens& tokens() const { return tokens_; }
+  auto& store(this auto& self) { return self.store_; }
+  auto& lessor(this auto& self) { return self.lessor_; }
+  auto& alarms(this auto& self) { return self.alarms_; }
+  auto& accounts(this auto& self) { return self.accounts_; }
+  auto& tokens(this auto& self) { return self.tokens_; }
   const Counts& counts() const { return counts_; }
 
   /// Answers from the current state. request.consistency() has decided whether that state may be stale.

@@ -77,8 +77,7 @@ class Store {
   Revision bump_revision() const { return bump_; }
   void restore_bump(Revision revision) { bump_ = revision; }
 
-  Values& values() { return values_; }
-  const Values& values() const { return values_; }
+  auto& values(this auto& self) { return self.values_; }
 
   /// Whether a read at `revision` can be answered. Returns compacted, future_revision or success.
   Status<> check_readable(Revision revision) const;

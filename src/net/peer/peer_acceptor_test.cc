@@ -257,7 +257,7 @@ TEST_CASE("a called member that is too old gets no message, and is logged once")
   Pair pair;
   pair.two.reset();
   TooOld too_old_member;
-  const auto listener = std::move(pair.network.listen("127.0.0.1", port_of(2), too_old_member)).value();
+  const auto listener = pair.network.listen("127.0.0.1", port_of(2), too_old_member).value();
   listener->accept();
   pair.one.link.set_peers({peer(2, 102)});
   for (int i = 0; i < 1'000; ++i) {

@@ -198,7 +198,7 @@ Duration longest_gap(const std::vector<std::string>& urls, bool hangs_up) {
   Pair pair;
   pair.two.reset();
   CallTimes calls(pair.world, hangs_up);
-  const auto listener = std::move(pair.network.listen("", port_of(2), calls)).value();
+  const auto listener = pair.network.listen("", port_of(2), calls).value();
   listener->accept();
   pair.one.link.set_peers({{MemberId(2), urls, DataId(102), false}});
   pair.run(Duration::seconds(600));
@@ -230,7 +230,7 @@ TEST_CASE("a late welcome counts, and the hellos of abandoned calls do not close
   Pair pair;
   pair.two->listener.reset();
   SlowProxy proxy(pair.world, *pair.two);
-  const auto listener = std::move(pair.network.listen("", port_of(2), proxy)).value();
+  const auto listener = pair.network.listen("", port_of(2), proxy).value();
   listener->accept();
   pair.one.link.set_peers({peer(2, 102)});
   pair.run(Duration::seconds(30));

@@ -42,7 +42,7 @@ TEST_CASE("the call of an etcd member names its cluster and the member that it c
 /// A member that answers inquiries, in a simulated world.
 struct Asked final : port::Inbox, port::Logger {
   Asked() : link({MemberId(1), ClusterId(9), DataId(101), Incarnation(1)}, {}, 1, {loop, network, *this, *this}) {
-    listener = std::move(network.listen("127.0.0.1", 2'381, link.acceptor())).value();
+    listener = network.listen("127.0.0.1", 2'381, link.acceptor()).value();
     listener->accept();
   }
   void post(Event event) override { CHECK_FALSE(holds_alternative<Envelope>(event)); }
@@ -105,7 +105,7 @@ TEST_CASE("a peer that lists the wanted member as started is asked again, and no
   asked.link.set_peers({peer(3, 103)});
   PeerLink second({MemberId(2), ClusterId(9), DataId(102), Incarnation(1)}, {}, 1,
                   {asked.loop, asked.network, asked, asked});
-  const auto listener = std::move(asked.network.listen("127.0.0.1", 2'382, second.acceptor())).value();
+  const auto listener = asked.network.listen("127.0.0.1", 2'382, second.acceptor()).value();
   const Peer successor{.id = MemberId(4), .urls = {url(3)}};
   second.set_peers({successor});
   struct Later final : port::Task {
@@ -134,7 +134,7 @@ TEST_CASE("an answer of another cluster counts only if the wanted cluster gives 
   } other;
   PeerLink second({MemberId(2), ClusterId(8), DataId(102), Incarnation(1)}, {}, 1,
                   {asked.loop, asked.network, other, other});
-  const auto listener = std::move(asked.network.listen("127.0.0.1", 2'382, second.acceptor())).value();
+  const auto listener = asked.network.listen("127.0.0.1", 2'382, second.acceptor()).value();
   listener->accept();
   asked.link.set_peers({peer(1, 101)});
   second.set_peers({peer(2, 102)});
@@ -175,7 +175,7 @@ TEST_CASE("etcd's page of members answers an inquiry, although etcd closes no co
   };
   Asked asked;
   Etcd etcd;
-  const auto listener = std::move(asked.network.listen("127.0.0.1", 2'382, etcd)).value();
+  const auto listener = asked.network.listen("127.0.0.1", 2'382, etcd).value();
   listener->accept();
   const std::string rest =
       "\r\nX-Etcd-Cluster-Id: 1f\r\n\r\n"

@@ -20,7 +20,7 @@ struct Member final : port::Inbox, port::Logger {
         link({MemberId(number), ClusterId(9), DataId(number), Incarnation(incarnation)}, limits, number,
              {loop, network, *this, *this}) {}
   void listen(int at = 0) {
-    listener = std::move(network.listen("127.0.0.1", at, link.acceptor())).value();
+    listener = network.listen("127.0.0.1", at, link.acceptor()).value();
     listener->accept();
     port = static_cast<ListenerAsio&>(*listener).port();
   }

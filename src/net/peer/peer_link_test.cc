@@ -197,7 +197,7 @@ TEST_CASE("a silent peer is reported as lost, not as unreachable") {
   SilentPeer silent;
   append_frame(silent.says, FrameKind::welcome, encode(Welcome{identity(2)}));
   append_frame(silent.says, FrameKind::pong, encode(Ping()));
-  const auto listener = std::move(network.listen("", port_of(2), silent)).value();
+  const auto listener = network.listen("", port_of(2), silent).value();
   listener->accept();
   Member one(world, network, identity(1));
   one.link.set_peers({peer(2)});
@@ -215,7 +215,7 @@ TEST_CASE("the queue for a peer that reads nothing is bounded") {
   silent.is_reading_paused = true;
   append_frame(silent.says, FrameKind::welcome, encode(Welcome{identity(2)}));
   append_frame(silent.says, FrameKind::pong, encode(Ping()));
-  const auto listener = std::move(network.listen("", port_of(2), silent)).value();
+  const auto listener = network.listen("", port_of(2), silent).value();
   listener->accept();
   Member one(world, network, identity(1), limits);
   one.link.set_peers({peer(2)});

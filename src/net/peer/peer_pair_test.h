@@ -38,7 +38,7 @@ struct Member final : port::Inbox, port::Logger, MemberTable {
         link(self, limits, self.incarnation.value(), {loop, network, *this, *this, this}, std::move(flags)) {}
 
   void listen(int port) {
-    listener = std::move(network_.listen("127.0.0.1", port, link.acceptor())).value();
+    listener = network_.listen("127.0.0.1", port, link.acceptor()).value();
     listener->accept();
   }
   /// Its replica has this member table at that index.

@@ -20,8 +20,8 @@ TEST_CASE("a waiting process asks only for its own place, although it listens at
   WaitingPort waiting(loop, {}, told);
   waiting.answer_as({MemberId(), ClusterId(), DataId(55), Incarnation()});
   waiting.ask_for({{ClusterId(9), MemberId(2)}});
-  const auto own = std::move(network.listen("127.0.0.1", port_of(2), waiting)).value();
-  const auto other = std::move(network.listen("127.0.0.1", port_of(3), waiting)).value();
+  const auto own = network.listen("127.0.0.1", port_of(2), waiting).value();
+  const auto other = network.listen("127.0.0.1", port_of(3), waiting).value();
   own->accept();
   other->accept();
   caller.link.set_peers({peer(2, 102), peer(3, 103)});

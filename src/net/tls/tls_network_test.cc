@@ -96,7 +96,7 @@ struct Fixture {
     return path;
   }
   void listen(port::Network& through) {
-    listener = std::move(through.listen("127.0.0.1", port_number, server)).value();
+    listener = through.listen("127.0.0.1", port_number, server).value();
     listener->accept();
   }
   void connect(port::Network& through) { attempt = through.connect("127.0.0.1", port_number, client); }

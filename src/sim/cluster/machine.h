@@ -67,10 +67,8 @@ class Machine final : private port::Supervisor, private port::Observer, private 
   /// Whether its member was not in the initial cluster.
   bool is_newcomer() const { return is_newcomer_; }
 
-  Disks& disks() { return disks_; }
-  const Disks& disks() const { return disks_; }
-  Launcher& launcher() { return launcher_; }
-  const Launcher& launcher() const { return launcher_; }
+  auto& disks(this auto& self) { return self.disks_; }
+  auto& launcher(this auto& self) { return self.launcher_; }
 
   /// The launcher calls these two at the end of a start. `damaged_path`: see Launcher::boot().
   Status<server::BootError> boot_member(const server::MemberOptions& options, const MemberSettings& settings);

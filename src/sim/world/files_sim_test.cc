@@ -19,7 +19,7 @@ constexpr CrashWeights only_reordered = {0, 0, 0, 1, 0};
 constexpr CrashWeights every_fate = {1, 1, 1, 1, 1};
 
 std::unique_ptr<port::File> create(FilesSim& files, std::string_view path) {
-  return std::move(files.open(path, port::OpenMode::create)).value();
+  return files.open(path, port::OpenMode::create).value();
 }
 
 void write(port::File& file, std::uint64_t offset, BytesView bytes) {
@@ -261,7 +261,7 @@ TEST_CASE("synced data is never lost, whatever else happens around it") {
           break;
         case 1: {
           cycle_power(files);
-          file = std::move(files.open("log", port::OpenMode::read_write)).value();
+          file = files.open("log", port::OpenMode::read_write).value();
           const std::string left = files.contents("log");
           for (std::size_t i = 0; i < is_certain.size(); ++i) {
             if (is_certain[i]) REQUIRE(left.at(i) == certain[i]);
@@ -269,7 +269,7 @@ TEST_CASE("synced data is never lost, whatever else happens around it") {
           // Everything that survived is on the disk, so a second crash loses nothing more.
           cycle_power(files);
           REQUIRE(files.contents("log") == left);
-          file = std::move(files.open("log", port::OpenMode::read_write)).value();
+          file = files.open("log", port::OpenMode::read_write).value();
           seen = certain = left;
           is_certain.assign(left.size(), true);
           break;
@@ -378,7 +378,7 @@ TEST_CASE("a bit flip is durable, and the disk lists the file") {
 
 TEST_CASE("an overwrite from outside is durable, and the file does not grow") {
   FilesSim files(Prng(1, "files"), {0, 1, 0, 0, 0});
-  auto file = std::move(files.open("file", port::OpenMode::create)).value();
+  auto file = files.open("file", port::OpenMode::create).value();
   const BytesView text[] = {"0123456789"};
   REQUIRE(file->write_at(0, text).ok());
   CHECK_FALSE(files.is_synced("file"));

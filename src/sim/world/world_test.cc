@@ -86,7 +86,7 @@ TEST_CASE("bytes arrive once and in order, in pieces, in both directions, and th
     World world;
     NetworkSim network(world, Prng(seed, "network"), chopping);
     ClientTransport transport;
-    const auto listener = std::move(network.listen("127.0.0.1", 2379, transport)).value();
+    const auto listener = network.listen("127.0.0.1", 2379, transport).value();
     listener->accept();
     CHECK_FALSE(network.listen("127.0.0.1", 2379, transport).ok());
     Talker client;
@@ -119,7 +119,7 @@ TEST_CASE("a paused reader stops the writer, and nothing is lost") {
   faults.window_bytes = 50;
   NetworkSim network(world, Prng(1, "network"), faults);
   ClientTransport transport;
-  const auto listener = std::move(network.listen("127.0.0.1", 2379, transport)).value();
+  const auto listener = network.listen("127.0.0.1", 2379, transport).value();
   listener->accept();
   Talker client;
   auto connection = network.connect(2379);
@@ -155,7 +155,7 @@ TEST_CASE("a connection without a listener closes; a reset closes both sides, an
 
   bool is_cut = false;
   ClientTransport transport;
-  const auto listener = std::move(network.listen("127.0.0.1", 2379, transport)).value();
+  const auto listener = network.listen("127.0.0.1", 2379, transport).value();
   listener->accept();
   for (int round = 0; round < 50; ++round) {
     transport.talker = Talker();
@@ -179,7 +179,7 @@ TEST_CASE("a connection waits until the listener accepts it, and is refused when
   World world;
   NetworkSim network(world, Prng(4, "network"), chopping);
   ClientTransport transport;
-  auto listener = std::move(network.listen("127.0.0.1", 2379, transport)).value();
+  auto listener = network.listen("127.0.0.1", 2379, transport).value();
   Talker early;
   auto connection = network.connect(2379);
   connection->set_user(early);
@@ -193,7 +193,7 @@ TEST_CASE("a connection waits until the listener accepts it, and is refused when
   CHECK(transport.talker.got == "early");
   CHECK(early.closed == 0);
 
-  listener = std::move(network.listen("127.0.0.1", 2380, transport)).value();
+  listener = network.listen("127.0.0.1", 2380, transport).value();
   Talker late;
   auto other = network.connect(2380);
   other->set_user(late);
@@ -225,7 +225,7 @@ TEST_CASE("a connection attempt reports success, or that there is no listener, a
   CHECK(alone.connection == nullptr);
 
   ClientTransport transport;
-  const auto listener = std::move(network.listen("127.0.0.1", 2380, transport)).value();
+  const auto listener = network.listen("127.0.0.1", 2380, transport).value();
   listener->accept();
   Asker asker;
   attempt = network.connect("127.0.0.1", 2380, asker);
@@ -245,7 +245,7 @@ TEST_CASE("a connection attempt reports success, or that there is no listener, a
 /// One machine listens at port 2380, and another one connects to it.
 struct TwoMachines {
   explicit TwoMachines(std::uint64_t seed) : network(world, Prng(seed, "network"), {}, chopping) {
-    listener = std::move(second->listen("127.0.0.1", 2380, transport)).value();
+    listener = second->listen("127.0.0.1", 2380, transport).value();
     listener->accept();
   }
   void connect() {
@@ -295,7 +295,7 @@ TEST_CASE("a paused process neither accepts connections nor receives data, and l
   const auto here = network.at(1);
   const auto there = network.at(2);
   ClientTransport transport;
-  const auto listener = std::move(there->listen("127.0.0.1", 2380, transport)).value();
+  const auto listener = there->listen("127.0.0.1", 2380, transport).value();
   listener->accept();
   network.freeze(2);
   Asker asker;
@@ -348,7 +348,7 @@ TEST_CASE("a side that is accepted while the other one leaves learns that it has
   NetworkSim network(world, Prng(7, "network"), chopping, chopping);
   const auto here = network.at(1);
   ClientTransport transport;
-  const auto listener = std::move(network.at(2)->listen("127.0.0.1", 2380, transport)).value();
+  const auto listener = network.at(2)->listen("127.0.0.1", 2380, transport).value();
   listener->accept();
   network.freeze(2);
   Asker asker;
@@ -445,7 +445,7 @@ TEST_CASE("a canceled connection attempt reports nothing, and the other side see
   World world;
   NetworkSim network(world, Prng(6, "network"), chopping);
   ClientTransport transport;
-  const auto listener = std::move(network.listen("127.0.0.1", 2380, transport)).value();
+  const auto listener = network.listen("127.0.0.1", 2380, transport).value();
   listener->accept();
   Asker early;
   network.connect("127.0.0.1", 2380, early).reset();
