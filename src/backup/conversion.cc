@@ -272,7 +272,7 @@ StorageResult<Conversion> stage_member(port::Files& files, const std::optional<D
   conversion.etcd_version = release_of(database);
   conversion.checkpoint = mark.index;
   conversion.entries = tail.size();
-  conversion.notes.insert(conversion.notes.end(), database.notes.begin(), database.notes.end());
+  conversion.notes.append_range(database.notes);
   conversion.metadata = etcd.log.metadata;
   for (const auto& [id, member] : state.members.all()) conversion.members.push_back(member);
   // etcdctl 3.4 keeps the version in a restore. A member publishes its client URLs before it serves.

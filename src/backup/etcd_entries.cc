@@ -42,7 +42,7 @@ constexpr BytesView v2_attributes_path = "/attributes";
 
 bool has_field_of(BytesView data, const auto& fields) {
   for (kv::WireReader reader(data); reader.next();) {
-    if (std::ranges::find(fields, reader.tag() >> 3) != std::end(fields)) return true;
+    if (std::ranges::contains(fields, reader.tag() >> 3)) return true;
   }
   return false;
 }

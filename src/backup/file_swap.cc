@@ -123,7 +123,7 @@ StorageResult<std::string> FileSwap::commit() {
     // This also makes the names of the staged files durable.
     TRY(files_.sync_directory(directory));
     const std::vector<std::string> listed = TRY(files_.list(directory));
-    names.insert(names.end(), listed.begin(), listed.end());
+    names.append_range(listed);
   }
   std::string suffix;
   const auto is_taken = [&suffix](const std::string& name) { return name.ends_with(suffix); };
@@ -143,7 +143,7 @@ StorageError FileSwap::abandon(const StorageError& error, std::string_view direc
   const auto is_staged = [this](const Staged& file) { return files_.exists(file.from); };
   if (may_be_complete_ && !std::ranges::all_of(staged_, is_staged)) return error;
   const StorageResult<std::vector<std::string>> names = files_.list("");
-  if (names && std::ranges::count(names.value(), journal_path) > 0) return error;
+  if (names && std::ranges::contains(names.value(), journal_path)) return error;
   // A journal that was removed must not come back after a power cut.
   StorageStatus status = names ? files_.sync_directory("") : names.error();
   if (status) status = storage::clear_directory(files_, directory);

@@ -52,7 +52,7 @@ std::string etcdctl_advice(std::string_view word) {
                                              "del",   "downgrade",   "elect",  "endpoint",    "get",        "lease",
                                              "lock",  "make-mirror", "member", "move-leader", "put",        "role",
                                              "txn",   "user",        "watch"};
-  if (std::ranges::count(of_etcdctl, word) == 0) return {};
+  if (!std::ranges::contains(of_etcdctl, word)) return {};
   return "metastore is the server. Use etcd's client: 'etcdctl " + std::string(word) + "'.\n";
 }
 
@@ -79,7 +79,7 @@ class Parser {
   void read_variables(std::span<const std::string_view> environment) {
     // A command that can also read a data directory connects only if its command line says so.
     const auto rows = flags_of(command_);
-    if (std::ranges::count(rows, "data-dir", &FlagRow::name) > 0 && !arguments_.has("endpoints")) return;
+    if (std::ranges::contains(rows, "data-dir", &FlagRow::name) && !arguments_.has("endpoints")) return;
     for (const FlagRow* row : rows) {
       if (row->prefix != "ETCDCTL_" || arguments_.has(row->name)) continue;
       const std::string variable = variable_of(row->prefix, row->name);
@@ -179,7 +179,7 @@ class Parser {
 
   bool is_allowed(const FlagRow& row, std::string_view value) const {
     if (row.kind != ValueKind::choice && row.kind != ValueKind::profile) return parse_value(row.kind, value).ok();
-    return std::ranges::count(arguments_.program.choices(row), value) > 0;
+    return std::ranges::contains(arguments_.program.choices(row), value);
   }
 
   void add(const FlagRow& row, const std::string& spelling, std::string_view value) {

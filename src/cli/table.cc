@@ -500,7 +500,7 @@ const FlagRow* find_flag(const CommandRow& command, std::string_view name) {
 
 bool is_flag_of_any_command(std::string_view name) {
   const auto has_it = [&](std::span<const FlagRow> flags) {
-    return std::ranges::count(flags, name, &FlagRow::name) > 0;
+    return std::ranges::contains(flags, name, &FlagRow::name);
   };
   return has_it(member_flags()) || std::ranges::any_of(rows::commands, [&](const CommandRow& row) {
            return std::ranges::any_of(row.flags, has_it);

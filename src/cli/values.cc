@@ -120,8 +120,8 @@ Result<std::uint64_t, std::string_view> parse_value(ValueKind kind, std::string_
 std::optional<bool> parse_boolean(std::string_view text) {
   constexpr std::string_view yes[] = {"1", "t", "T", "true", "TRUE", "True"};
   constexpr std::string_view no[] = {"0", "f", "F", "false", "FALSE", "False"};
-  if (std::ranges::count(yes, text) > 0) return true;
-  return std::ranges::count(no, text) > 0 ? std::optional(false) : std::nullopt;
+  if (std::ranges::contains(yes, text)) return true;
+  return std::ranges::contains(no, text) ? std::optional(false) : std::nullopt;
 }
 
 std::optional<Duration> parse_duration(std::string_view text) { return as_duration(read_duration(text, false)); }

@@ -199,7 +199,7 @@ std::vector<Fact> LeaseQuestion::answer() {
     }
     add(std::move(act.fact));
   }
-  facts_.insert(facts_.end(), others.begin(), others.end());
+  facts_.append_range(others);
   for (ElectionQuestion::Election& election : elections_.elections()) {
     Fact& fact = election.fact;
     const auto contains_it = [&fact](const Window& life) { return life.contains(fact.at); };

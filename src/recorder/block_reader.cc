@@ -182,7 +182,7 @@ class BlockReader : public Decoder {
         targets[place].read(*this, targets[place].field);
       } else if (const auto moved = moved_.find(name); moved != moved_.end()) {
         moved->second.read(*this, moved->second.field);
-      } else if (are_numbers || std::ranges::count(retired_numbers, name) > 0) {
+      } else if (are_numbers || std::ranges::contains(retired_numbers, name)) {
         u64();
       } else if (name == "outvote_") {
         skip<RetiredOutvoteCheck>();

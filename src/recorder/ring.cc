@@ -82,7 +82,7 @@ port::StorageStatus Ring::find_bases(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     const auto files = files_of_base(name);
     if (!files && name != new_base_name) continue;
-    const bool is_useful = files && std::ranges::count(held_, files->last, &Held::number) > 0;
+    const bool is_useful = files && std::ranges::contains(held_, files->last, &Held::number);
     TRY(is_useful ? measure(files_, name, bases_[*files], bytes_) : files_.remove(name));
   }
   return Done{};

@@ -28,7 +28,7 @@ void Checkpointer::write(Checkpoint checkpoint) {
 
 void Checkpointer::stage(std::vector<ImageStep> steps) {
   if (jobs_.is_failure_reported) return;
-  if (std::ranges::count(steps, ImageStep::Kind::install, &ImageStep::kind) > 0) upkeep_.on_replacing();
+  if (std::ranges::contains(steps, ImageStep::Kind::install, &ImageStep::kind)) upkeep_.on_replacing();
   std::move(steps.begin(), steps.end(), std::back_inserter(staging_.waiting));
   if (!staging_.is_busy) staging_.begin();
 }

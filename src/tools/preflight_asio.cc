@@ -74,7 +74,7 @@ class Preflight {
   }
 
   void report_drift(const server::DriftVerdict& drift) {
-    notes_.insert(notes_.end(), drift.warnings.begin(), drift.warnings.end());
+    notes_.append_range(drift.warnings);
     const std::string subject = "comparison of the members";
     if (drift.refusal) return report(subject, *drift.refusal);
     const std::string result = drift.warnings.empty() ? "ok" : "incomplete";

@@ -162,7 +162,7 @@ Printed copy_trace(const std::string& from, const std::string& to, bool redacts)
 }  // namespace
 
 cli::Exit run_trace_command(cli::Arguments& arguments) {
-  if (std::ranges::count(arguments.operands, "") > 0) return arguments.refuse("the name of a directory is empty");
+  if (std::ranges::contains(arguments.operands, "")) return arguments.refuse("the name of a directory is empty");
   const bool redacts = arguments.command->last_word() == "redact";
   std::string from = redacts ? arguments.operands[0] : arguments.text("data-dir");
   for (const auto& [flag, value] : arguments.given) {

@@ -126,7 +126,7 @@ LoadReport Ledger::report(Instant now, Duration window, std::size_t limit) {
     for (const NamedLoad& row : slice.hosts) hosts[row.name] += row.load;
     for (const NamedLoad& row : slice.connections) connections[row.name] += row.load;
     for (const NamedLoad& row : slice.prefixes) prefixes[row.name] += row.load;
-    report.slowest.insert(report.slowest.end(), slice.slowest.begin(), slice.slowest.end());
+    report.slowest.append_range(slice.slowest);
   }
   keep_slowest(report.slowest, limit);
   report.prefixes = heaviest_of(disjoint_rows(prefixes, of_keys), limit);

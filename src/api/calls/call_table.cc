@@ -338,7 +338,7 @@ void CallTable::log_refusal(const Call& call, ErrorCode error, BytesView detail)
   // Clients log in again when the token of a stream has expired.
   if (call.method == lease_keep_alive && error == ErrorCode::invalid_auth_token) return;
   const bool is_denied = error == ErrorCode::permission_denied ||
-                         (std::ranges::count(denials, error) > 0 && std::ranges::count(stricter, call.method) > 0);
+                         (std::ranges::contains(denials, error) && std::ranges::contains(stricter, call.method));
   if (log_ == nullptr || !call.is_counted || (!is_denied && error != ErrorCode::prefix_full)) return;
   const ClientParts client(call.client.name.view());
   log_->log({refusal_line(is_denied ? denied_call_message : prefix_full_message, kv::path(call.method),

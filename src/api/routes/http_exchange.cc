@@ -58,7 +58,7 @@ bool names_key(const HttpRequest& request) {
   const std::string_view path = path_of(request.target);
   if (path.rfind('/') != 0 || (request.method != "GET" && request.method != "HEAD" && request.method != "PUT"))
     return false;
-  return std::ranges::count(reserved, url_decoded(path.substr(1)).value_or("")) == 0;
+  return !std::ranges::contains(reserved, url_decoded(path.substr(1)).value_or(""));
 }
 
 }  // namespace

@@ -142,7 +142,7 @@ class FakeInbox final : public port::Inbox {
 };
 
 struct FakeLog final : port::Logger {
-  void log(const std::vector<LogLine>& more) override { lines.insert(lines.end(), more.begin(), more.end()); }
+  void log(const std::vector<LogLine>& more) override { lines.append_range(more); }
   std::vector<LogLine> lines;
 };
 

@@ -105,7 +105,7 @@ void Listing::select(const mvcc::Store& store, std::uint64_t& keys, SortedValues
 
 std::vector<Record> Listing::records_of_runs() const {
   std::vector<Record> records;
-  for (const Run& run : runs_) records.insert(records.end(), run.records.begin(), run.records.end());
+  for (const Run& run : runs_) records.append_range(run.records);
   return records;
 }
 

@@ -53,7 +53,7 @@ void Holds::erase(Holder holder) {
   const auto found = holds_.find(holder);
   if (found == holds_.end()) return;
   const Hold& hold = found->second;
-  released_.insert(released_.end(), hold.revisions.begin(), hold.revisions.end());
+  released_.append_range(hold.revisions);
   floors_.erase({hold.since, holder});
   taken_bytes_[room_of(holder)] -= hold.fetched_bytes;
   queued_[room_of(holder)].erase(hold.fetch);

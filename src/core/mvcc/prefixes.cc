@@ -110,7 +110,7 @@ std::vector<TreeNode> largest_prefixes(const KeyIndex& index, std::size_t limit)
       whole.push_back(child);
     }
   }
-  rows.insert(rows.end(), whole.begin(), whole.end());
+  rows.append_range(whole);
   std::erase_if(rows, [](const TreeNode& row) { return row.sums.bytes() == 0; });
   sort_by_bytes(rows);
   rows.resize(std::min(rows.size(), limit));

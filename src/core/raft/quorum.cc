@@ -19,7 +19,7 @@ bool is_voter(const ConfState& conf, MemberId id) { return std::ranges::contains
 
 std::vector<MemberId> all_members(const ConfState& conf) {
   std::vector<MemberId> members = conf.voters;
-  members.insert(members.end(), conf.learners.begin(), conf.learners.end());
+  members.append_range(conf.learners);
   // The result does not depend on the order of equal ids.
   std::sort(members.begin(), members.end());
   return members;

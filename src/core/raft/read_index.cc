@@ -27,7 +27,7 @@ std::vector<ReadAsked> ReadRounds::confirm(std::uint64_t number) {
 
 std::vector<ReadAsked> ReadRounds::take_all() {
   std::vector<ReadAsked> all = std::exchange(reading_, {});
-  all.insert(all.end(), waiting_.begin(), waiting_.end());
+  all.append_range(waiting_);
   waiting_.clear();
   return all;
 }

@@ -55,7 +55,7 @@ BundleShare Bundler::plan(const Recipient& recipient, const kv::Header& header) 
   BundleShare share{.first_event = {first.bytes}};
   if (!first.shared.empty()) share.first_event = {first.bytes.slice(0, first.shared[0].first), first.shared[0].second};
   auto end = static_cast<std::uint32_t>(events_.size());
-  events_.insert(events_.end(), left.begin(), left.end());
+  events_.append_range(left);
   const std::size_t id_bytes =
       kv::varint_field_size(proto::WatchResponse::watch_id, static_cast<std::uint64_t>(recipient.watch_id));
   while (!left.empty()) {

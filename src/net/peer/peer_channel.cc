@@ -191,7 +191,7 @@ void PeerChannel::run() {
 }
 
 bool PeerChannel::is_at_url(const OutgoingConnection& connection) const {
-  return connection.address() && std::ranges::count(addresses_, *connection.address()) > 0;
+  return connection.address() && std::ranges::contains(addresses_, *connection.address());
 }
 
 bool PeerChannel::is_provisional() const { return !is_at_url(*current_) || current_->has_old_certificates(); }

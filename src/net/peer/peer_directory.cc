@@ -18,7 +18,7 @@ bool PeerDirectory::learn(const Roster& roster) {
   // After --force-new-cluster, members of the former cluster may still run. They have the same cluster id, and list
   // members that were removed here.
   for (const Peer& known : replica_peers_) {
-    if (known.is_removed && std::ranges::count(roster.peers, known.id, &Peer::id) > 0) return false;
+    if (known.is_removed && std::ranges::contains(roster.peers, known.id, &Peer::id)) return false;
   }
   roster_peers_ = roster.peers;
   return true;
@@ -34,7 +34,7 @@ void PeerDirectory::merge() {
   const std::vector<std::string> former_urls = listed_urls();
   members_ = replica_peers_;
   for (const Peer& peer : roster_peers_) {
-    if (std::ranges::count(replica_peers_, peer.id, &Peer::id) == 0) members_.push_back(peer);
+    if (!std::ranges::contains(replica_peers_, peer.id, &Peer::id)) members_.push_back(peer);
   }
   if (learned_.index <= applied_.index) learned_ = {};
   for (Peer& peer : members_) {

@@ -110,7 +110,7 @@ void PeerLink::run() {
     if (!has_sender(roster)) return;
     // The caller may want another member at this URL. If this one was restored, the caller's cluster would expel it.
     // With an empty log it has nothing to lose, and no other way to learn that it was removed.
-    if (known.empty() || std::ranges::count(roster.peers, context_.self.member, &Peer::id) > 0) learn(roster);
+    if (known.empty() || std::ranges::contains(roster.peers, context_.self.member, &Peer::id)) learn(roster);
     return;
   }
   const Instant now = context_.ports.loop.now();
@@ -131,7 +131,7 @@ void PeerLink::run() {
                                .asks_again = false};
   for (const Peer& peer : known) {
     if (peer.id == context_.self.member) continue;
-    subject.urls.insert(subject.urls.end(), peer.urls.begin(), peer.urls.end());
+    subject.urls.append_range(peer.urls);
   }
   port::Task& ended = *this;
   inquiry_ = std::make_unique<PeerInquiry>(context_.ports.loop, context_.ports.networks, std::move(subject), ended);

@@ -36,7 +36,7 @@ UrlMatch match_url(const std::string& one_text, const std::string& other_text, p
 UrlMatch find_all(const std::vector<std::string>& urls, const std::vector<std::string>& list, port::Network* network) {
   UrlMatch worst = UrlMatch::same;
   for (const std::string& url : urls) {
-    UrlMatch best = std::ranges::count(list, url) > 0 ? UrlMatch::same : UrlMatch::different;
+    UrlMatch best = std::ranges::contains(list, url) ? UrlMatch::same : UrlMatch::different;
     for (auto listed = list.begin(); listed != list.end() && best != UrlMatch::same; ++listed)
       best = std::max(best, match_url(url, *listed, network));
     worst = std::min(worst, best);

@@ -59,7 +59,7 @@ Result<Discovered, std::string> discover_by_dns(net::LoopAsio& loop, port::Logge
   for (const Url& target : targets) {
     discovered.members +=
         (discovered.members.empty() ? "" : ",") + address_text(target.host, target.port) + "=" + to_string(target);
-    if (std::ranges::count(own, target) > 0) selves.push_back(target);
+    if (std::ranges::contains(own, target)) selves.push_back(target);
   }
   if (selves.empty()) selves = targets_at(loop, targets, own);
   if (selves.size() != 1) {

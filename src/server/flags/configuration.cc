@@ -339,7 +339,7 @@ Verdict read_listen_flags(const Flags& flags, Configuration& configuration) {
     TRY(verdict);
   }
   std::vector<Url> client_urls = clients.urls;
-  client_urls.insert(client_urls.end(), http.urls.begin(), http.urls.end());
+  client_urls.append_range(http.urls);
   const bool serves_tls =
       std::ranges::any_of(client_urls, &Url::is_encrypted) || std::ranges::any_of(metrics.urls, &Url::is_encrypted);
   // As in etcd, the flags for clients are neither checked nor used unless a URL needs them.
@@ -363,7 +363,7 @@ Verdict read_listen_flags(const Flags& flags, Configuration& configuration) {
   configuration.client_tls = client_tls;
   configuration.peer_tls = peer_tls;
   configuration.self_signed_years = std::max<std::uint64_t>(flags.self_signed_cert_validity, 1);
-  configuration.warnings.insert(configuration.warnings.end(), unsafe.begin(), unsafe.end());
+  configuration.warnings.append_range(unsafe);
   if (flags.auto_rejoin &&
       !(peer_tls.settings.demands_certificate && std::ranges::all_of(peers.urls, &Url::is_encrypted))) {
     configuration.warnings.emplace_back(

@@ -38,7 +38,7 @@ void set_default_urls(Flags& flags, DefaultHost default_host) {
   if (default_host == nullptr) return;
   advertise_default_host(&Flags::advertise_client_urls, flags.listen_client_urls, flags, default_host);
   // Deviates: etcd replaces this URL too, and then refuses its first start because the cluster lists another one.
-  if (std::ranges::count(parts_of(flags.initial_cluster), alone(flags.name)) > 0) return;
+  if (std::ranges::contains(parts_of(flags.initial_cluster), alone(flags.name))) return;
   advertise_default_host(&Flags::initial_advertise_peer_urls, flags.listen_peer_urls, flags, default_host);
 }
 

@@ -75,7 +75,7 @@ std::string_view nearest_flag(std::string_view name) {
 bool has_text(std::string_view text, std::string_view part) { return text.contains(part); }
 
 bool says_no(std::string_view value) {
-  return std::ranges::count(parts_of("false,f,0,no,n,off"), letters_of(value)) > 0;
+  return std::ranges::contains(parts_of("false,f,0,no,n,off"), letters_of(value));
 }
 
 bool has_encrypted(const std::vector<Url>& urls) { return std::ranges::any_of(urls, &Url::is_encrypted); }
@@ -137,7 +137,7 @@ const Setting* setting_in_force(const Flags& flags, std::string_view flag) {
 /// Other programs have variables with these names too. Only a list of URLs together with an id is the short form.
 bool is_short_form(const Setting& dropped, const Flags& flags) {
   return dropped.flag == "cluster" && parse_urls(dropped.value).ok() && !flags.given.contains("initial-cluster") &&
-         std::ranges::count(flags.settings, "id", &Setting::flag) > 0;
+         std::ranges::contains(flags.settings, "id", &Setting::flag);
 }
 
 std::string remedy_for(std::string_view flag, const Flags& flags) {

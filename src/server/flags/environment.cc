@@ -48,7 +48,7 @@ class Reader {
     }
     for (const auto& [name, value] : variables_) {
       flags_.warnings.push_back("unrecognized environment variable " + std::string(name));
-      if (std::ranges::count(variables_of_clients, name) > 0) continue;
+      if (std::ranges::contains(variables_of_clients, name)) continue;
       const std::string_view flag = meant_flag(name.substr(name.find('_') + 1));
       if (!flag.empty()) flags_.settings.push_back({flag, std::string(value), std::string(name), "is unknown"});
     }

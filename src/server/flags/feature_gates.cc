@@ -20,7 +20,7 @@ Result<FeatureGates, std::string> parse_feature_gates(std::string_view list) {
     if (!value) return "invalid value of " + std::string(part);
     // A gate of etcd 3.8. Our Defragment never blocks, so either value changes nothing.
     if (name == "NonBlockingDefrag") continue;
-    if (name != "AllAlpha" && name != "AllBeta" && std::ranges::count(feature_gates, name, &FeatureGate::name) == 0) {
+    if (name != "AllAlpha" && name != "AllBeta" && !std::ranges::contains(feature_gates, name, &FeatureGate::name)) {
       return "unrecognized feature gate: " + std::string(name);
     }
     named[name] = *value;

@@ -11,7 +11,7 @@ bool is_lacking(std::string_view suite) {
   constexpr std::string_view all[] = {"TLS_RSA_WITH_RC4_128_SHA", "TLS_RSA_WITH_3DES_EDE_CBC_SHA",
                                       "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA", "TLS_ECDHE_RSA_WITH_RC4_128_SHA",
                                       "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA"};
-  return std::ranges::find(all, suite) != std::end(all);
+  return std::ranges::contains(all, suite);
 }
 
 Status<std::string> check_pair(std::string_view prefix, const std::string& certificate, const std::string& key) {

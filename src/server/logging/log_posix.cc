@@ -50,7 +50,7 @@ struct LogPosix::Output {
     if (!is_journal) return write_log_text(descriptor, text);
     // What the journal does not take goes to standard error, as in etcd.
     return send_to_journal(descriptor, plan.journal_socket, level, text) ||
-           std::ranges::count(plan.descriptors, STDERR_FILENO) > 0 || write_log_text(STDERR_FILENO, text);
+           std::ranges::contains(plan.descriptors, STDERR_FILENO) || write_log_text(STDERR_FILENO, text);
   }
 
   std::unique_ptr<LogFile> file;

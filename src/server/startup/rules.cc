@@ -242,7 +242,7 @@ Decision join_as(const Situation& situation, const net::Roster& roster, MemberId
     const auto noted = std::ranges::find(roster.peers, member.id, &Peer::id);
     if (noted != roster.peers.end()) member.data_id = noted->data_id;
   }
-  if (std::ranges::count(cluster.members, DataId(), &Member::data_id) > 0) cluster.members.clear();
+  if (std::ranges::contains(cluster.members, DataId(), &Member::data_id)) cluster.members.clear();
   return {StartOutcome::join, {}, std::move(cluster), roster};
 }
 
@@ -274,7 +274,7 @@ std::optional<Decision> seek_place(const Situation& situation) {
     if (listed.empty()) continue;
     const Peer* const owner = find_owner(roster, directory.owner);
     // The replacement would not remove that member, and its files may be its only ones.
-    if (owner != nullptr && std::ranges::count(listed, owner->id, &Peer::id) == 0) {
+    if (owner != nullptr && !std::ranges::contains(listed, owner->id, &Peer::id)) {
       return wait_for("its own volume: this data directory belongs to member " + hexadecimal(owner->id.value()) +
                       " at " + joined(owner->urls));
     }
@@ -378,8 +378,7 @@ Decision refusal(std::string why, RefusalCause cause) {
 std::vector<std::string> urls_of_others(const Configuration& flags) {
   std::vector<std::string> urls;
   for (const InitialMember& member : flags.initial_cluster) {
-    if (member.name != flags.member.config.name)
-      urls.insert(urls.end(), member.peer_urls.begin(), member.peer_urls.end());
+    if (member.name != flags.member.config.name) urls.append_range(member.peer_urls);
   }
   return urls;
 }
@@ -429,7 +428,7 @@ bool is_own(const Configuration& flags, const DirectoryState& directory, const n
   if (roster.from.cluster == owner.cluster) return true;
   // A second cluster has made its id from the flags, so the real cluster may have another one.
   if (owner.cluster != ClusterId() && directory.kind != DirectoryKind::second_cluster) return false;
-  if (owner.data_id.is_known() && std::ranges::count(roster.peers, owner.data_id, &Peer::data_id) > 0) return true;
+  if (owner.data_id.is_known() && std::ranges::contains(roster.peers, owner.data_id, &Peer::data_id)) return true;
   // As without the flag, a new cluster with another token may take the addresses of an old one. The members of a
   // restored cluster have ids of another token, but they may run with this one.
   return !flags.starts_new_cluster || roster.from.cluster == new_cluster_of(flags).cluster ||

@@ -285,7 +285,7 @@ class DriftCheck {
     for (Subject* subject : running) {
       for (const Revision revision : wanted) {
         const std::vector<mvcc::HashOfKeys>& hashes = subject->sample.hashes;
-        if (!hashes.empty() && std::ranges::count(hashes, revision, &mvcc::HashOfKeys::revision) == 0)
+        if (!hashes.empty() && !std::ranges::contains(hashes, revision, &mvcc::HashOfKeys::revision))
           ask_hash(*subject, revision);
       }
     }

@@ -10,7 +10,7 @@ void EarlyReady::run() {
   const Config& config = replica_.config();
   if (inquiries_.empty()) {
     for (const auto& [id, member] : replica_.members().all()) {
-      if (id == config.member || std::ranges::count(voters, id) == 0) continue;
+      if (id == config.member || !std::ranges::contains(voters, id)) continue;
       net::PeerInquiry::Subject subject{.urls = member.peer_urls,
                                         .cluster = config.cluster,
                                         .patience = Duration::seconds(5),

@@ -57,7 +57,7 @@ class ConversionJob final : private port::Job, private port::Logger {
     const DriftVerdict drift = check_drift(configuration_, staged);
     if (drift.refusal) return backup::abandon_conversion(swap, {*drift.refusal});
     std::vector<std::string>& notes = staged.notes;
-    notes.insert(notes.end(), drift.warnings.begin(), drift.warnings.end());
+    notes.append_range(drift.warnings);
     return backup::commit_conversion(swap, std::move(staged));
   }
 

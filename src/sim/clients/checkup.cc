@@ -89,7 +89,7 @@ bool Checkup::applies(std::string_view section) {
     // Only its own member knows when a full memory has room again.
     const auto awaits_operator = [&](const auto& machine) {
       return machine->is_down() && machine->was_memory_full() &&
-             std::ranges::count(status.alarms, machine->id(), &kv::Alarm::member) > 0;
+             std::ranges::contains(status.alarms, machine->id(), &kv::Alarm::member);
     };
     return plan.tuning.heals_quota && fits(status.size_in_use_bytes) &&
            std::ranges::none_of(machines_, awaits_operator);

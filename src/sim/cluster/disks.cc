@@ -124,7 +124,7 @@ void Disks::give_back() {
 }
 
 void Disks::damage(const Flip& flip) {
-  if (std::ranges::count(files().all_files(), flip.path) == 0) return;
+  if (!std::ranges::contains(files().all_files(), flip.path)) return;
   files().flip(flip.path, flip.offset, flip.bit);
   disk_->last_damage = {flip, files().contents(flip.path).substr(0, flip.offset + 1)};
   disk_->is_damaged = true;
@@ -142,7 +142,7 @@ void Disks::undo_damage() {
   const auto damage = std::exchange(disk_->last_damage, std::nullopt);
   if (!damage) return;
   const auto& [flip, bytes] = *damage;
-  if (std::ranges::count(files().all_files(), flip.path) > 0 && files().contents(flip.path).starts_with(bytes))
+  if (std::ranges::contains(files().all_files(), flip.path) && files().contents(flip.path).starts_with(bytes))
     files().flip(flip.path, flip.offset, flip.bit);
 }
 

@@ -96,7 +96,7 @@ void SplitBrain::go_on() {
       (machine_at(number).is_admitted() ? halves : ones).push_back(number);
     }
     Numbers others = take_some(halves, (halves.size() + prng_.below(2)) / 2);
-    ones.insert(ones.end(), halves.begin(), halves.end());
+    ones.append_range(halves);
     ones.push_back(deposed_);
     others.push_back(elected_);
     partitions_.part(ones, others);

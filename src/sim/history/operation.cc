@@ -206,14 +206,14 @@ bool is_refusal(std::string_view error) {
       "context deadline exceeded",
       "metastore: the request was executed, but its reply is too large or too slow",
   };
-  return std::find(std::begin(open), std::end(open), error) == std::end(open);
+  return !std::ranges::contains(open, error);
 }
 
 bool is_denial(std::string_view error) {
   constexpr std::string_view denials[] = {"etcdserver: user name is empty", "etcdserver: user name not found",
                                           "etcdserver: permission denied", "etcdserver: invalid auth token",
                                           "etcdserver: revision of auth store is old"};
-  return std::find(std::begin(denials), std::end(denials), error) != std::end(denials);
+  return std::ranges::contains(denials, error);
 }
 
 bool is_write(const Request& request) {

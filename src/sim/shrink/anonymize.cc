@@ -66,7 +66,7 @@ void anonymize(Draft& draft, bool keeps_shape) {
   std::vector<std::string*> keys, values, users, roles;
   std::vector<std::int64_t*> leases, watch_ids;
   std::vector<std::uint64_t*> watchers, tokens;
-  const auto append = [](auto& all, const auto& more) { all.insert(all.end(), more.begin(), more.end()); };
+  const auto append = [](auto& all, const auto& more) { all.append_range(more); };
   for (DraftStep& step : draft.steps) {
     ActionFields fields(step.action.kind);
     if (fields.comparisons.empty()) step.outcomes.clear();

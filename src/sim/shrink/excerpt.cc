@@ -18,7 +18,7 @@ class Selection {
     for (DraftStep& step : steps) {
       if (!step.is_suspect) continue;
       const ActionFields fields(step.action.kind);
-      suspect_keys_.insert(suspect_keys_.end(), fields.ranges.begin(), fields.ranges.end());
+      suspect_keys_.append_range(fields.ranges);
       for (const std::int64_t* lease : fields.leases) suspect_leases_.insert(*lease);
     }
     suspect_leases_.erase(0);

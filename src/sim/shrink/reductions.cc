@@ -62,7 +62,7 @@ void remove_noise(Draft& draft) {
   constexpr std::string_view kept[] = {"members", "newcomers",  "clients",    "watchers",
                                        "keepers", "contenders", "successions"};
   std::erase_if(draft.settings,
-                [&](std::string_view line) { return std::ranges::count(kept, line.substr(0, line.find('='))) == 0; });
+                [&](std::string_view line) { return !std::ranges::contains(kept, line.substr(0, line.find('='))); });
 }
 
 std::optional<std::string> tightened(const std::string& setting) {

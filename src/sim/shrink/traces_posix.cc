@@ -53,7 +53,7 @@ std::optional<Draft> transcribe(SideBySide& traces, const ReplayEnd& end, bool i
   };
   for (std::uint64_t i = 0; i < traces.tracks().size(); ++i) {
     const std::uint64_t track = (end.track - 1 + i) % traces.tracks().size() + 1;
-    if (config(track).cluster != config(end.track).cluster || std::ranges::count(members, config(track).member) > 0)
+    if (config(track).cluster != config(end.track).cluster || std::ranges::contains(members, config(track).member))
       continue;
     members.push_back(config(track).member);
     was_stopped[track] = true;

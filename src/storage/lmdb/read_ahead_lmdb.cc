@@ -107,7 +107,7 @@ Stretch read_values_ahead(const Opened& file, const Transaction& transaction, co
   std::vector<std::uint64_t> asked =
       with_gaps(find_leaves(environment, transaction, parts_name, spans, pages_max).pages, pages_max);
   const Leaves heads = find_leaves(environment, transaction, table_name(Table::records), records, pages_max / 8 + 1);
-  asked.insert(asked.end(), heads.pages.begin(), heads.pages.end());
+  asked.append_range(heads.pages);
   std::ranges::sort(asked);
   read_ahead(environment, asked);
 

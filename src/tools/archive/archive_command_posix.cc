@@ -124,7 +124,7 @@ class ArchiveReading {
     for (const std::string& path : command_.directories) add_folders(path, seen, folders);
     for (const std::string& path : folders) {
       auto files = PosixFiles::open_existing(path);
-      if (!files && std::ranges::count(command_.directories, path) > 0) return files.error();
+      if (!files && std::ranges::contains(command_.directories, path)) return files.error();
       if (files) {
         sources_.push_back({directories_.emplace_back(std::move(files).value()).get(), path});
       } else {
@@ -191,7 +191,7 @@ class ArchiveReading {
   void print(const Printout& printout) const { std::fputs(printout.render(command_.writes_json).c_str(), stdout); }
   std::vector<std::string> damages() const {
     std::vector<std::string> all = unread_folders_;
-    all.insert(all.end(), catalog_.damages.begin(), catalog_.damages.end());
+    all.append_range(catalog_.damages);
     for (const History* history : chosen_) all.insert(all.end(), history->damages().begin(), history->damages().end());
     return all;
   }

@@ -50,7 +50,7 @@ std::vector<Url> urls_to_probe(const std::vector<Url>& endpoints, const etcdserv
   if (endpoints.size() >= voters) return endpoints;
   // A balancer needs several connections to show each of its members.
   std::vector<Url> urls;
-  for (std::size_t round = 0; round < 2 * voters; ++round) urls.insert(urls.end(), endpoints.begin(), endpoints.end());
+  for (std::size_t round = 0; round < 2 * voters; ++round) urls.append_range(endpoints);
   // The endpoints may never lead to the other members. The password must not go there with less protection.
   for (const etcdserverpb::Member& member : list.members()) {
     for (const std::string& text : member.clienturls()) {

@@ -348,7 +348,7 @@ Answer<std::vector<std::optional<bool>>> Cluster::write_each(std::span<const Wri
       if (response) outcomes[i] = response->succeeded();
       if (response) last = std::max(last, Revision(response->header().revision()));
     }
-    if (std::ranges::count(outcomes, std::optional<bool>()) == 0) seen_ = last;
+    if (!std::ranges::contains(outcomes, std::optional<bool>())) seen_ = last;
     return Done{};
   };
   std::string lost;

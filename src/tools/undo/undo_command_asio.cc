@@ -390,7 +390,7 @@ class Undo {
         return is_there ? Outcome() : outcome;
       }
       const std::vector<bool> are_written = TRY(resolve(writes, std::vector<std::optional<bool>>(writes.size())));
-      if (std::ranges::count(are_written, false) == 0) return Outcome();
+      if (!std::ranges::contains(are_written, false)) return Outcome();
       if (attempts == Cluster::usual_rounds * command_.client.endpoints.size())
         return "stopped at the key " + to_notation(writes.front().difference.key) + ": " + outcome.value().lost;
     }

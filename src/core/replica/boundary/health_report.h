@@ -32,7 +32,7 @@ std::string describe(const HealthReport& report);
 struct HealthReports {
   HealthReport to(MemberId peer) const {
     HealthReport one = common;
-    one.is_blocked = std::ranges::count(blocked, peer) > 0;
+    one.is_blocked = std::ranges::contains(blocked, peer);
     return one;
   }
 

@@ -44,7 +44,7 @@ void Compactions::end_greedy_readers(Effects& effects) {
   calls_.large_answers.end_before(oldest, effects);
   for (const RequestId id : streams) calls_.end_stream(id, ErrorCode::compacted, effects);
   for (const MemberId peer : snapshots_.receivers()) {
-    const bool is_voter = std::ranges::count(state_.raft.conf_state().voters, peer) > 0;
+    const bool is_voter = std::ranges::contains(state_.raft.conf_state().voters, peer);
     const PinBounds::Bound bound = bound_of(is_voter ? Yields::last : Yields::first);
     if (snapshots_.give_up_before(peer, bound.oldest)) effects.log_lines.push_back(bound.cause.line());
   }

@@ -52,7 +52,7 @@ std::optional<raft::LogWrite> force_new_cluster(Recovered& recovered, MemberId s
   }
   if (write.append.empty()) return std::nullopt;
 
-  log.entries.insert(log.entries.end(), write.append.begin(), write.append.end());
+  log.entries.append_range(write.append);
   log.hard_state.commit = write.append.back().index;
   write.hard_state = log.hard_state;
   return write;

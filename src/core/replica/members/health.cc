@@ -19,7 +19,7 @@ constexpr std::int64_t loss_memory = 300;
 /// Keeps in `since` when an unbroken condition began.
 void track(Instant& since, bool holds, Instant now) { since = holds ? std::min(since, now) : Instant::never(); }
 
-bool reaches(const HealthReport& report, MemberId peer) { return std::ranges::count(report.reached, peer) > 0; }
+bool reaches(const HealthReport& report, MemberId peer) { return std::ranges::contains(report.reached, peer); }
 
 LogField disk_field(Instant now, const raft::Raft& raft) {
   return {"disk-busy-ms", (now - std::min(now, raft.disk_busy_since())).milliseconds()};
@@ -206,8 +206,8 @@ std::vector<MemberId> Health::probed_quorum(Instant now, MemberId first, const s
   std::vector<MemberId> group = {first};
   for (const MemberId id : others) {
     const auto is_in_contact = [&](MemberId other) {
-      return std::ranges::count(peers_.at(id).report.probed, other) > 0 &&
-             std::ranges::count(peers_.at(other).report.probed, id) > 0;
+      return std::ranges::contains(peers_.at(id).report.probed, other) &&
+             std::ranges::contains(peers_.at(other).report.probed, id);
     };
     if (id != first && has_report(now, id) && std::ranges::all_of(group, is_in_contact)) group.push_back(id);
   }
@@ -273,7 +273,7 @@ void Health::track_lost_writes(Instant now) {
   if (large_write_ && !is_fresh(now, large_write_->second)) loses_writes_ = true;
   const auto leader = peers_.find(state_.raft.leader());
   const bool has_passed_probe = leader != peers_.end() && !leader->second.report.is_blocked &&
-                                std::ranges::count(leader->second.report.probed, state_.config.member) > 0;
+                                std::ranges::contains(leader->second.report.probed, state_.config.member);
   if (!has_passed_probe && now < *left_out_at_ + timeout() * loss_memory) return;
   left_out_at_.reset();
   large_write_.reset();

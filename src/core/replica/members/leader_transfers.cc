@@ -57,7 +57,7 @@ void LeaderTransfers::resign(Instant now) {
   is_resigning_ = raft.role() == raft::Role::candidate;
   if (!state_.is_leader() || resigned_in_ == raft.term() || raft.transferee() != MemberId()) return;
   std::vector<raft::PeerStatus> voters = reachable_voters(now);
-  std::erase_if(voters, [this](const raft::PeerStatus& peer) { return std::ranges::count(tried_, peer.id) > 0; });
+  std::erase_if(voters, [this](const raft::PeerStatus& peer) { return std::ranges::contains(tried_, peer.id); });
   is_resigning_ = !voters.empty();
   // A peer may be down if it has acknowledged nothing since the election, or since its connection broke.
   std::erase_if(voters, [](const raft::PeerStatus& peer) { return peer.match_index == LogIndex() || peer.is_probed; });

@@ -43,7 +43,7 @@ void SnapshotExchange::run(Instant now, bool may_send, Effects& effects) {
 
 void SnapshotExchange::count(Instant now) {
   for (auto& [peer, counts] : state_.counts.snapshots_sent) {
-    if (counts.began.has_value() && std::ranges::count(sender_.peers(), peer) == 0) counts.end(now, false);
+    if (counts.began.has_value() && !std::ranges::contains(sender_.peers(), peer)) counts.end(now, false);
   }
   if (receiver_.image() == counted_image_) return;
   for (auto& [peer, counts] : state_.counts.snapshots_received) {

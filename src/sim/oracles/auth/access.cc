@@ -13,7 +13,7 @@ using CallerKind = auth::Caller::Kind;
 constexpr ErrorCode denials[] = {ErrorCode::user_empty, ErrorCode::user_not_found, ErrorCode::permission_denied,
                                  ErrorCode::invalid_auth_token, ErrorCode::auth_old_revision};
 
-bool denies(Ruling ruling) { return std::find(std::begin(denials), std::end(denials), ruling) != std::end(denials); }
+bool denies(Ruling ruling) { return std::ranges::contains(denials, ruling); }
 std::string words_of(Ruling ruling) { return ruling ? std::string(name(*ruling)) : "success"; }
 
 /// The other clients of a run have this certificate. It permits everything at all times.

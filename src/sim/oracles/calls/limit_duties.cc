@@ -76,7 +76,7 @@ void LimitDutyOracle::on_turn(const ReplicaStatus& status, const Effects& effect
     const auto* append = get_if<raft::AppendRequest>(&envelope.message);
     if (append != nullptr && !append->entries.empty()) check_append(envelope.to, *append);
     if (holds_alternative<ProposalRefused>(envelope.message))
-      refused_forwards_ += std::ranges::count(effects.log_lines, &Limits::memory_bytes_max, limit_of) > 0;
+      refused_forwards_ += std::ranges::contains(effects.log_lines, &Limits::memory_bytes_max, limit_of);
     if (const auto* part = get_if<SnapshotPart>(&envelope.message)) check_part(envelope.to, *part);
   }
   check_readers(effects);

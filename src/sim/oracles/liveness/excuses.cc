@@ -135,11 +135,11 @@ std::string_view ExcuseOracle::check_held_records(const Effects& effects) {
   const Replica& replica = subject_.replica();
   std::uint64_t failures = 0;
   for (const auto& [peer, counts] : replica.metrics().counts.snapshots_sent)
-    failures += std::ranges::count(replica.raft().conf_state().voters, peer) > 0 ? counts.failures : 0;
+    failures += std::ranges::contains(replica.raft().conf_state().voters, peer) ? counts.failures : 0;
   const bool has_failed = std::exchange(failed_snapshots_, failures) < failures;
   // A refused call names this limit too, but only the end of a pin names a cause.
   const bool is_for_memory = std::ranges::any_of(effects.log_lines, [](const LogLine& line) {
-    return limit_of(line) == &Limits::memory_bytes_max && std::ranges::count(line.fields, "cause", &LogField::key) > 0;
+    return limit_of(line) == &Limits::memory_bytes_max && std::ranges::contains(line.fields, "cause", &LogField::key);
   });
   return has_failed && is_for_memory && !pressure_.may_be_full(12)
              ? "gives up a voter's snapshot although it has memory"
@@ -170,7 +170,7 @@ std::string_view ExcuseOracle::check_alarms(const ReplicaStatus& status) {
   const Plan& plan = subject_.plan;
   causes_.store_bytes_max = std::max(causes_.store_bytes_max, status.size_bytes);
   causes_.has_memory_filled = causes_.has_memory_filled || pressure_.may_be_full(2);
-  if (std::ranges::count(status.alarms, kv::AlarmType::nospace, &kv::Alarm::type) == 0) return {};
+  if (!std::ranges::contains(status.alarms, kv::AlarmType::nospace, &kv::Alarm::type)) return {};
   if (causes_.has_memory_filled) return {};
   // A size that can shrink by itself may have had its peak within a turn.
   const std::int64_t full_bytes = plan.tuning.heals_quota ? plan.quota_bytes / 2 : plan.quota_bytes;

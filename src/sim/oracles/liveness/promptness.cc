@@ -39,7 +39,7 @@ const RunningMember* PromptnessOracle::serving_leader(const RunningMember& membe
             one.speaks_to.contains(leader->id) && leader->speaks_to.contains(one.id));
   };
   const auto votes = [&](const RunningMember& one) {
-    return follows(one) && std::ranges::count(leader->voters, one.id) > 0;
+    return follows(one) && std::ranges::contains(leader->voters, one.id);
   };
   return follows(member) && std::ranges::count_if(running, votes) * 2 > std::ssize(leader->voters) ? &*leader : nullptr;
 }

@@ -190,7 +190,7 @@ void PromptnessObserver::see_waits_for_clients(const ReplicaStatus& status) {
       subject_.verdict.excuses(may_lack_room ? Excuse::no_room : Excuse::pinned_compaction);
   }
   // This alarm refuses the revocation for which the keep-alive of an expired lease waits.
-  if (std::ranges::count(status.alarms, kv::AlarmType::corrupt, &kv::Alarm::type) == 0) return;
+  if (!std::ranges::contains(status.alarms, kv::AlarmType::corrupt, &kv::Alarm::type)) return;
   for (const auto& [id, waiting] : run_.keep_alives)
     subject_.verdict.excuses(Excuse::alarmed_keep_alive, stop_timing(id));
 }

@@ -67,7 +67,7 @@ std::optional<Violation> ServiceOracle::check_silence(Instant now, const std::ve
   const std::optional<MemberId> leader = std::exchange(deserted_, std::nullopt);
   if (!leader) return std::nullopt;
   const View view = look(running);
-  if (view.service != Service::missing || std::ranges::count(view.quorum, *leader, &RunningMember::id) == 0)
+  if (view.service != Service::missing || !std::ranges::contains(view.quorum, *leader, &RunningMember::id))
     return std::nullopt;
   return Violation{Oracle::no_needless_election, now, "a leader hears no quorum, although no fault has hit one"};
 }

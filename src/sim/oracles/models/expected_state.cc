@@ -229,7 +229,7 @@ std::optional<Finding> ExpectedState::follow(const Trail::Command& command, cons
   const std::int64_t before = revision();
   const bool is_denied = result.error.has_value();
   std::vector<Model::Change> due;
-  if (std::ranges::count(unmodelled_errors, command.error) > 0) {
+  if (std::ranges::contains(unmodelled_errors, command.error)) {
     result.error = command.error;
   } else if (is_denied) {
     // Nothing happens.

@@ -65,7 +65,7 @@ bool LeadershipOracle::hear(const Envelope& envelope) {
 void LeadershipOracle::see(const Allegiance& current) {
   if (current.leader != last_.leader || current.term != last_.term) {
     if (leads()) {
-      const bool is_removed = std::ranges::count(current.voters, terms_.self) == 0;
+      const bool is_removed = !std::ranges::contains(current.voters, terms_.self);
       if (is_report_) owed_ = raft::Resignation::blocked_entries;
       if (cause_ == Cause::none && !is_removed && !is_report_ && !current.differs)
         wrong_ = "steps down without a cause";
@@ -108,7 +108,7 @@ void LeadershipOracle::check_messages(const Effects& effects, std::span<const Me
 
 std::string_view LeadershipOracle::on_turn(const Effects& effects, const Allegiance& after) {
   see(after);
-  if (const auto owed = std::exchange(owed_, {}); owed && std::ranges::count(effects.resignations, *owed) == 0)
+  if (const auto owed = std::exchange(owed_, {}); owed && !std::ranges::contains(effects.resignations, *owed))
     wrong_ = "resigns at a health report, and gives no cause for that";
   for (const raft::LogWrite& write : effects.log_writes) unwritten_.emplace_back(write.id, now_);
   for (const Reply& reply : effects.replies) transfers_asked_.erase(reply.id);

@@ -28,7 +28,7 @@ void TransferOracle::on_turn(const ReplicaStatus& status, const Effects& effects
   const std::vector<MemberId>& voters = raft.conf_state().voters;
   const auto could_lead = [&](const raft::PeerStatus& peer) {
     return peer.heard == now_ && !peer.is_probed && peer.match_index == raft.last_index() &&
-           std::ranges::count(voters, peer.id) > 0;
+           std::ranges::contains(voters, peer.id);
   };
   if (owes_transfer_ && !status.is_handing_over && std::ranges::any_of(raft.peers(), could_lead))
     subject_.verdict.fail({Oracle::transfer_ends, subject_.world.now(), "a leader that stops begins no transfer"});
@@ -38,7 +38,7 @@ void TransferOracle::on_turn(const ReplicaStatus& status, const Effects& effects
   const bool has_left = std::exchange(was_leaving_, status.is_leader && is_removed) && is_committed;
   left_ += has_left;
   const auto names_successor = [&](const Envelope& envelope) {
-    return holds_alternative<raft::TimeoutNow>(envelope.message) && std::ranges::count(voters, envelope.to) > 0;
+    return holds_alternative<raft::TimeoutNow>(envelope.message) && std::ranges::contains(voters, envelope.to);
   };
   if (was_leaving_ && is_committed) {
     subject_.verdict.fail(

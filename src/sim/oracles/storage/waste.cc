@@ -47,7 +47,7 @@ bool has_compacted_record(const Subject& subject, Revision compacted) {
 std::string find_waste(const Subject& subject) {
   const Replica& replica = subject.replica();
   if (subject.member->checkpointer() == nullptr || !replica.has_store()) return "";
-  if (std::ranges::count(subject.files->names_in("member/db"), "staged") > 0)
+  if (std::ranges::contains(subject.files->names_in("member/db"), "staged"))
     return "a member keeps the file of a snapshot";
   RowCount leases;
   if (subject.member->checkpointer()->jobs().engine->read(Table::leases, leases).ok() &&

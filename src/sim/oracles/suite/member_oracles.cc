@@ -315,7 +315,7 @@ void MemberOracles::check_install(const Effects& effects) {
     if (const auto* reply = get_if<raft::SnapshotReply>(&envelope.message); reply != nullptr && reply->parts > 0)
       is_staged_damaged_ = oracles_.causes().damaged_snapshots.contains({reply->term, reply->image});
   }
-  if (is_staged_damaged_ && std::ranges::count(effects.image_steps, ImageStep::Kind::install, &ImageStep::kind) > 0)
+  if (is_staged_damaged_ && std::ranges::contains(effects.image_steps, ImageStep::Kind::install, &ImageStep::kind))
     oracles_.fail({Oracle::finds_damage, subject_.world.now(), "a member installs a damaged snapshot"});
 }
 
