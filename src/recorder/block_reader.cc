@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <bit>
+#include <set>
+#include <tuple>
 
 #include "core/base/field_codec.h"
 #include "core/base/text.h"
@@ -9,6 +11,7 @@
 #include "core/replica/parts.h"
 #include "core/replica/stored/state_rows.h"
 #include "recorder/redaction.h"
+#include "recorder/shapes.h"
 
 namespace metastore::recorder {
 namespace {
@@ -20,23 +23,13 @@ std::size_t place_of(std::string_view name, std::string_view names) {
   return place;
 }
 
-/// Stored anchors may have another name for a field.
+/// Anchors before 0.10 may have another name for a field that a replay cannot do without.
 std::string_view newer_name(std::string_view name) {
   return name == "ranges" ? "large_answers" : name == "waiting_" ? "queue_" : name == "initial_" ? "vote_" : name;
 }
 
-/// A part of the replica in stored anchors. StateVote asks for these hashes again.
-struct RetiredOutvoteCheck {
-  std::map<MemberId, std::uint64_t> differing_;
-  Instant marks_at_;
-  Instant asks_at_;
-  METASTORE_FIELDS(differing_, marks_at_, asks_at_);
-};
-
-constexpr std::string_view retired_numbers[] = {
-    "txn_keys_read_",   "keeps_erases_", "credit",        "is_paused_",         "is_ready",         "undrained_bytes",
-    "undrained_bytes_", "keys_left_",    "bytes_left_",   "watches_have_more_", "recovered_",       "is_expelled_",
-    "has_store_",       "is_confirmed_", "is_before_0_6", "is_before_0_8",      "reads_are_behind_"};
+/// The replica's shapes nest about 20 deep. A damaged anchor must not exhaust the stack.
+constexpr int shape_depth_max = 200;
 
 /// An input for read_value().
 class BlockReader : public Decoder {
@@ -63,7 +56,10 @@ class BlockReader : public Decoder {
     if (turn.inputs.empty()) fail();
     return turn;
   }
+  /// An anchor has the configuration and the replica.
+  void skip_anchor() { skip("(oo)", 0); }
   const std::string& failure() const { return failure_; }
+  const std::set<std::string>& skipped() const { return skipped_; }
 
   void get(Instant* instant) { *instant = boolean() ? now_ + Duration::nanoseconds(i64()) : Instant::never(); }
   void get(Bytes* value) {
@@ -125,7 +121,7 @@ class BlockReader : public Decoder {
     Fields::visit(value, [this, former_names](std::string_view names, auto&... fields) {
       const Target targets[] = {{&fields, &read_into<std::remove_reference_t<decltype(fields)>>}...};
       if constexpr (std::is_same_v<T, watch::Hub> || std::is_same_v<T, Replica>) (note_moved(fields), ...);
-      read_fields(names, former_names.empty() ? names : former_names, targets, std::is_same_v<T, Limits>);
+      read_fields(names, former_names.empty() ? names : former_names, targets);
     });
     if (!ok()) return;
     if constexpr (requires { redaction_->apply(value); }) {
@@ -166,50 +162,76 @@ class BlockReader : public Decoder {
     }
   }
 
-  /// A field that the anchor does not have keeps its first value. A retired field is skipped, so its type must be
-  /// known.
-  void read_fields(std::string_view names, std::string_view saved, std::span<const Target> targets, bool are_numbers) {
-    if (is_anchor_) saved = saved_names();
+  /// A field that the anchor does not have keeps its first value. One that this build does not have is skipped.
+  void read_fields(std::string_view names, std::string_view saved, std::span<const Target> targets) {
+    std::string_view shapes;
+    if (is_anchor_) std::tie(saved, shapes) = description();
     if (saved == names) {
       for (const Target& target : targets) target.read(*this, target.field);
       return;
     }
     while (!saved.empty() && ok()) {
       const std::string_view name = take_field_name(saved);
+      const std::string_view shape = take_shape(shapes);
       std::size_t place = place_of(name, names);
       if (place == targets.size()) place = place_of(newer_name(name), names);
       if (place < targets.size()) {
         targets[place].read(*this, targets[place].field);
       } else if (const auto moved = moved_.find(name); moved != moved_.end()) {
         moved->second.read(*this, moved->second.field);
-      } else if (are_numbers || std::ranges::contains(retired_numbers, name)) {
-        u64();
-      } else if (name == "outvote_") {
-        skip<RetiredOutvoteCheck>();
-      } else if (name == "lent_") {
-        skip<std::vector<mvcc::RevisionPair>>();
-      } else if (name == "counts_") {
-        skip<std::map<mvcc::RevisionPair, std::uint64_t>>();
-      } else if (name == "read_server_") {
-        read_fields({}, {}, {}, true);
-      } else if (name == "ready_") {
-        skip<std::vector<std::uint64_t>>();
-      } else if (name == "held_back_until_" || name == "deadline" || name == "rests_until_") {
-        skip<Instant>();
       } else {
-        fail_with("this build has no field " + to_notation(name));
+        skipped_.emplace(name);
+        skip(shape, 0);
+        if (!ok()) fail_with("this build has no field " + to_notation(name) + ", and cannot skip it");
       }
     }
   }
+  void skip(std::string_view shape, int depth) {
+    if (shape.empty() || ++depth > shape_depth_max) return fail();
+    std::string_view inner = shape.substr(1, shape.size() - (shape.front() == '(' || shape.front() == '<' ? 2 : 1));
+    switch (shape.front()) {
+      case 'n':
+        return skip_value<std::uint64_t>();
+      case 's':
+        return skip_value<std::string>();
+      case 'b':
+        return skip_value<Bytes>();
+      case 'c':
+        return skip_value<auth::Caller>();
+      case '?':
+      case '*':
+        // Items without bytes end the loop, whatever the count.
+        for (std::uint64_t count = u64(), left = UINT64_MAX;
+             count > 0 && std::exchange(left, rest().size()) != rest().size(); --count)
+          skip(inner, depth);
+        return;
+      case '<':
+        for (std::uint64_t index = u64(); index > 0 && !inner.empty(); --index) take_shape(inner);
+        return skip(take_shape(inner), depth);
+      case 'o':
+        inner = description().second;
+        if (inner.empty()) fail();
+        [[fallthrough]];
+      case '(':
+        while (!inner.empty() && ok()) skip(take_shape(inner), depth);
+        return;
+      default:
+        return fail();
+    }
+  }
   template <typename T>
-  void skip() {
+  void skip_value() {
     T unused{};
     read_value(*this, unused);
   }
-  std::string_view saved_names() {
+  /// The names and the shapes of the next object's fields.
+  std::pair<std::string_view, std::string_view> description() {
     const std::uint64_t number = u64();
-    if (number > names_.size()) fail();
-    return number == 0 || !ok() ? names_.emplace_back(bytes()) : names_[number - 1];
+    if (number > described_.size()) fail();
+    if (number > 0 && ok()) return described_[number - 1];
+    const std::string_view text = bytes();
+    const std::string_view names = text.substr(0, text.find(shapes_mark));
+    return described_.emplace_back(names, names == text ? released_shapes(names) : text.substr(names.size() + 1));
   }
   Bytes payload() {
     const auto term = payloads_.tagged<Term>();
@@ -252,7 +274,8 @@ class BlockReader : public Decoder {
   LogIndex index_;
   Bytes address_;
   Bytes zeros_;
-  std::vector<std::string_view> names_;
+  std::vector<std::pair<std::string_view, std::string_view>> described_;
+  std::set<std::string> skipped_;
   std::map<std::string_view, Target> moved_;
   std::string failure_ = "this build cannot decode it";
 };
@@ -278,6 +301,12 @@ Status<std::string> read_turns(const Block& block, LogEntries& log, Redaction* r
     turns.push_back(std::move(turn));
   }
   return Done{};
+}
+
+bool can_skip(const Block& anchor, LogEntries& log) {
+  BlockReader in(anchor, log, nullptr);
+  in.skip_anchor();
+  return in.ok() && in.at_end();
 }
 
 port::StorageResult<std::optional<std::vector<Bytes>>> recall_messages(const mvcc::Values& values,
@@ -370,6 +399,7 @@ Result<std::unique_ptr<Replica>, std::string> AnchorLoader::load() {
   auto replica = std::make_unique<Replica>(config, Recovered{.image = std::move(image_)}, head_.now);
   read_value(in, *replica);
   if (!in.ok() || !in.at_end()) return in.failure();
+  skipped_fields_ = joined(std::vector(std::from_range, in.skipped()));
   return replica;
 }
 

@@ -23,6 +23,9 @@ struct Turn {
 /// Appends the turns of the block, up to an error. `redaction` may be null, here and below.
 Status<std::string> read_turns(const Block& block, LogEntries& log, Redaction* redaction, std::deque<Turn>& turns);
 
+/// Whether a build that has none of the anchor's fields could skip them all.
+bool can_skip(const Block& anchor, LogEntries& log);
+
 /// The messages of these records. Missing values come from `disk`, unless the store keeps copies. Only then may `disk`
 /// be null. None if it no longer has one of them.
 port::StorageResult<std::optional<std::vector<Bytes>>> recall_messages(const mvcc::Values& values,
@@ -52,6 +55,8 @@ class AnchorLoader final : public port::RowVisitor {
   bool finish_records();
   /// Errors: why the anchor cannot be used, as part of a sentence.
   Result<std::unique_ptr<Replica>, std::string> load();
+  /// After load(): the anchor's fields that this build does not have, between commas.
+  const std::string& skipped_fields() const { return skipped_fields_; }
 
  private:
   const TraceHead head_;
@@ -63,6 +68,7 @@ class AnchorLoader final : public port::RowVisitor {
   mvcc::Restoration records_;
   std::uint64_t rows_ = 0;
   bool has_all_ = false;
+  std::string skipped_fields_;
 };
 
 }  // namespace metastore::recorder

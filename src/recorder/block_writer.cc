@@ -12,7 +12,7 @@ void BlockWriter::put_without(const auto& value, const Bytes* apart, BytesForm f
   apart_ = apart;
   apart_form_ = form;
   Fields::visit(value, [this](std::string_view names, const auto&... fields) {
-    put_names(names);
+    describe(names, fields...);
     (write_value(*this, fields), ...);
   });
   apart_ = nullptr;
@@ -79,10 +79,12 @@ void BlockWriter::put(const ProposalForward* forward) {
   put_without(*forward, &forward->data);
 }
 
-void BlockWriter::name(std::string_view names) {
-  const auto known = std::find(names_.rbegin(), names_.rend(), names);
-  u64(static_cast<std::uint64_t>(names_.rend() - known));
-  if (known == names_.rend()) bytes(names_.emplace_back(names));
+void BlockWriter::name(Description description) {
+  const auto known = std::find(described_.rbegin(), described_.rend(), description);
+  u64(static_cast<std::uint64_t>(described_.rend() - known));
+  if (known != described_.rend()) return;
+  described_.push_back(description);
+  bytes(std::string(description.first) + shapes_mark + std::string(description.second));
 }
 
 void BlockWriter::add_inputs(std::span<const Input> inputs) {
@@ -125,7 +127,7 @@ Block BlockWriter::anchor(const Replica& replica, BytesForm pages) {
   write_value(*this, replica);
   is_anchor_ = false;
   pages_ = BytesForm::size_only;
-  names_.clear();
+  described_.clear();
   address_ = {};
   return {BlockKind::anchor, take(), payloads_.take(raft_)};
 }

@@ -1,5 +1,5 @@
 // Encodes turns and anchors as blocks. Times are relative to their turn, and payloads stand apart (payloads.h). An
-// anchor also has the names of its fields, so that a build with more fields can load it.
+// anchor also has the names and shapes of its fields, so that a build with other fields can load it.
 #ifndef METASTORE_RECORDER_BLOCK_WRITER_H_
 #define METASTORE_RECORDER_BLOCK_WRITER_H_
 
@@ -9,6 +9,7 @@
 #include "core/replica/replica.h"
 #include "recorder/format.h"
 #include "recorder/payloads.h"
+#include "recorder/shapes.h"
 
 namespace metastore::recorder {
 
@@ -39,15 +40,19 @@ class BlockWriter : public Buffer {
   void put(const ClientRequest* request);
   void put(const StreamOpened* stream);
   void put(const ProposalForward* forward);
-  void put_names(std::string_view names) {
-    if (is_anchor_) name(names);
+  template <typename... Types>
+  void describe(std::string_view names, const Types&...) {
+    if (is_anchor_) name({names, std::string_view(shapes_of<Types...>)});
   }
 
  private:
+  /// The names and the shapes of an object's fields.
+  using Description = std::pair<std::string_view, std::string_view>;
+
   void add_inputs(std::span<const Input> inputs);
   /// Writes the fields of `value`. If `apart` is one of them, it gets this form.
   void put_without(const auto& value, const Bytes* apart, BytesForm form = BytesForm::payload);
-  void name(std::string_view names);
+  void name(Description description);
 
   const raft::Raft* raft_;
   Payloads payloads_;
@@ -57,7 +62,7 @@ class BlockWriter : public Buffer {
   BytesForm apart_form_ = BytesForm::payload;
   bool is_anchor_ = false;
   BytesForm pages_ = BytesForm::size_only;
-  std::vector<std::string_view> names_;
+  std::vector<Description> described_;
 };
 
 /// What a head says about the replica. The caller adds the times and the place in the run.

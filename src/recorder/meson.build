@@ -6,7 +6,7 @@ recorder_lib = static_library('recorder',
   'ring.cc', 'waiting_erases.cc',
   dependencies: [storage_dep, xxhash_dep], build_by_default: false)
 trace_reader_lib = static_library('trace_reader', 'block_reader.cc', 'log_entries.cc', 'logged_values.cc',
-  'redaction.cc', 'state_json.cc',
+  'redaction.cc', 'shapes.cc', 'state_json.cc',
   dependencies: [storage_dep, cold_dep], build_by_default: false)
 recorder_dep = declare_dependency(link_with: [trace_reader_lib, recorder_lib, build_id_lib], dependencies: storage_dep)
 playback_dep = declare_dependency(dependencies: [recorder_dep, storage_lmdb_dep, storage_posix_dep],

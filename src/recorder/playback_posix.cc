@@ -172,6 +172,7 @@ port::StorageResult<Playback::Loaded> Playback::load_records(const TraceHead& he
         : uses_base                  ? read_rows(directory_.files(), base_name(*base), loader)
                                      : directory_.read_records(number_, loader));
     Loaded loaded = loader.load();
+    skipped_fields_ = loader.skipped_fields();
     if (loaded || (!uses_base && (!is_live() || std::exchange(rows, loader.rows()) == loader.rows()))) return loaded;
   }
 }

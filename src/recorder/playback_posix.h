@@ -54,6 +54,8 @@ class Playback {
   /// Valid after the first anchor, until next() finds the next one.
   std::unique_ptr<Replica>& replica() { return replica_; }
   const TraceHead& head() const { return head_; }
+  /// Of that anchor. See AnchorLoader.
+  const std::string& skipped_fields() const { return skipped_fields_; }
   /// For recall_messages(). Null unless values stay on disk.
   port::RecordSource* disk() { return values_ ? &*values_ : nullptr; }
   const TraceDirectory& directory() const { return directory_; }
@@ -108,6 +110,7 @@ class Playback {
   TraceHead head_;
   Turn turn_;
   std::string text_;
+  std::string skipped_fields_;
   Instant now_;
   std::uint64_t events_ = 0;
   std::uint64_t run_turns_ = 0;

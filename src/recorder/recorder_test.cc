@@ -252,16 +252,35 @@ TEST_CASE("a flipped bit is found in every byte of a file") {
   }
 }
 
-TEST_CASE("an anchor of another build is loaded by the names of its fields") {
+TEST_CASE("an anchor of another build is loaded by the names of its fields, and others are skipped by their shapes") {
   Recorded member;
+  std::string skipped;
   const auto loaded = [&](std::string_view names, std::string_view other) {
     Block anchor = BlockWriter().anchor(member.replica);
     anchor.fields.replace(anchor.fields.find(names), names.size(), other);
     LogEntries log;
-    return AnchorLoader(head_of(member.replica), anchor, log).load();
+    AnchorLoader loader(head_of(member.replica), anchor, log);
+    auto replica = loader.load();
+    skipped = loader.skipped_fields();
+    return replica;
   };
   CHECK(loaded("member, cluster", "cluster, member").value()->config().member == MemberId(9));
-  CHECK(loaded("pre_vote", "pro_vote").error() == "this build has no field pro_vote");
+  CHECK(skipped.empty());
+  CHECK(loaded("pre_vote", "pro_vote").value()->config().name == member.replica.config().name);
+  CHECK(skipped == "pro_vote");
+  constexpr std::string_view whole = "state_, calls_, parts_, router_;oooo";
+  CHECK(loaded(whole, "stute_, culls_, ports_, router_;oooo").ok());
+  CHECK(skipped == joined({"culls_", "ports_", "stute_"}));
+  for (const std::string shapes : {"o!oo", "o<>o", "o(!)"})
+    CHECK(loaded(whole, "state_, culls_, parts_, router_;" + shapes).error().ends_with("culls_, and cannot skip it"));
+}
+
+TEST_CASE("shapes are taken whole, and the releases' are known") {
+  std::string_view shapes = "?*(n<()o>)sb";
+  CHECK(take_shape(shapes) == shape_of<std::optional<std::map<Term, Variant<Done, raft::Entry>>>>());
+  CHECK(shapes == "sb");
+  CHECK(released_shapes("differing_, marks_at_, asks_at_") == "*(nn)?n?n");
+  CHECK(released_shapes("differing_, marks_at_").empty());
 }
 
 TEST_CASE("a trace has only the size of a backup's pages, and their digest does not depend on their contents") {

@@ -141,11 +141,13 @@ class Released(unittest.TestCase):
                 self.check_users(member)
 
         def test_a_trace_is_loaded(self):
-            """Anchors name their fields, so no field may lose its name. Other decisions than then are no fault."""
+            """Other decisions than then are no fault."""
             done = subprocess.run([SIMULATOR, "replay", os.path.join(self.folder, "clean/member/trace")],
                                   capture_output=True, text=True)
             self.assertRegex(done.stdout, r"(?m)^(BIT-EXACT|DIFFERS) .*event=[1-9]", done.stderr)
             self.assertIn(f"(release {RELEASE})", done.stdout)
+            if RELEASE == "7a16fd9":
+                self.assertRegex(done.stdout, "and ignores them: .*keys_left_")
 
         def test_a_member_goes_on_with_its_ring(self):
             ring = os.path.join(self.folder, "killed/member/trace")

@@ -80,7 +80,7 @@ inline void write_value(Out& out, const T& value) {
     for (const auto& item : value) write_value(out, item);
   } else if constexpr (!std::is_empty_v<T>) {
     Fields::visit(value, [&out]([[maybe_unused]] std::string_view names, const auto&... fields) {
-      if constexpr (requires { out.put_names(names); }) out.put_names(names);
+      if constexpr (requires { out.describe(names); }) out.describe(names, fields...);
       (write_value(out, fields), ...);
     });
   }

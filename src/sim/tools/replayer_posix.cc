@@ -48,6 +48,8 @@ Replayer::Found Replayer::next() {
   const Found found = playback_->next();
   if (found == Found::anchor) {
     say_anchor();
+    if (const std::string& fields = playback_->skipped_fields(); !fields.empty())
+      say("this build does not have these fields of the anchor, and ignores them: " + explain::visible(fields));
     resumes_at_ = {};
     dialogue_.on_anchor(*playback_->replica(), {wall_now(), playback_->now(), playback_->events()});
     begin_checking();

@@ -1,5 +1,7 @@
 #include "sim/oracles/suite/twin.h"
 
+#include <bit>
+
 #include "core/base/field_codec.h"
 #include "recorder/block_reader.h"
 #include "recorder/block_writer.h"
@@ -54,6 +56,7 @@ std::string Twin::load(const Replica& original, const explain::TracePoint& at) {
   loads_at_ = turns_ + prng_.below(200 + turns_);
   const recorder::Block anchor = recorder::BlockWriter().anchor(original);
   recorder::LogEntries log;
+  if (std::has_single_bit(loads_) && !recorder::can_skip(anchor, log)) return "a saved state does not have its shapes";
   recorder::AnchorLoader loader(recorder::head_of(original), anchor, log);
   if (const auto status = recorder::visit_records(original.store(), loader); !status) return status.error().message();
   auto loaded = loader.load();
