@@ -21,6 +21,9 @@
 #include "storage/lmdb/map_faults_lmdb.h"
 #include "storage/schema.h"
 
+// The build cannot ask pkg-config, because lmdb.pc had a wrong version before 1.0.2.
+static_assert(MDB_VERSION_MAJOR == 0, "MetaStore needs LMDB 0.9, because LMDB 1.0 has another format of files");
+
 namespace metastore::storage {
 
 inline MDB_val to_value(BytesView bytes) { return {bytes.size(), const_cast<char*>(bytes.data())}; }
