@@ -161,7 +161,7 @@ class ChainSearch {
   }
 
   static std::string_view names_text(const X509& certificate) {
-    X509_EXTENSION* names = X509_get_ext(&certificate, X509_get_ext_by_NID(&certificate, NID_subject_alt_name, -1));
+    auto* names = X509_get_ext(&certificate, X509_get_ext_by_NID(&certificate, NID_subject_alt_name, -1));
     return names == nullptr ? "" : view_of(*X509_EXTENSION_get_data(names));
   }
 

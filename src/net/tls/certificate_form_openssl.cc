@@ -113,7 +113,7 @@ Flaw flaw_in_form(X509& certificate) {
   if ((X509_get_extension_flags(&certificate) & EXFLAG_INVALID) != 0) return "malformed or duplicate extension";
   std::set<std::string_view> seen;
   for (int i = 0; i < X509_get_ext_count(&certificate); ++i) {
-    X509_EXTENSION* extension = X509_get_ext(&certificate, i);
+    auto* extension = X509_get_ext(&certificate, i);
     const ASN1_OBJECT* id = X509_EXTENSION_get_object(extension);
     if (!seen.emplace(reinterpret_cast<const char*>(OBJ_get0_data(id)), OBJ_length(id)).second) {
       return "certificate contains duplicate extension";

@@ -42,9 +42,11 @@ std::string make_self_signed(const std::vector<std::string>& hosts, std::uint64_
   BN_free(number);
   X509_gmtime_adj(X509_getm_notBefore(&certificate), 0);
   X509_gmtime_adj(X509_getm_notAfter(&certificate), static_cast<long>(std::min(years, years_max) * seconds_a_year));
-  X509_NAME* name = X509_get_subject_name(&certificate);
+  X509_NAME* name = X509_NAME_new();
   X509_NAME_add_entry_by_txt(name, "O", MBSTRING_ASC, reinterpret_cast<const unsigned char*>("etcd"), -1, -1, 0);
+  X509_set_subject_name(&certificate, name);
   X509_set_issuer_name(&certificate, name);
+  X509_NAME_free(name);
   X509_set_pubkey(&certificate, key.get());
   extend(certificate, NID_key_usage, "critical,digitalSignature,keyEncipherment");
   extend(certificate, NID_ext_key_usage, "serverAuth,clientAuth");
