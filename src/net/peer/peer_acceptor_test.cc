@@ -220,11 +220,12 @@ struct UnknownCaller final : port::ConnectionUser {
   std::unique_ptr<port::Connection> connection;
 };
 
-/// The first frame of a member of 0.5, and the ping or pong behind it, which ends after the token.
-std::string greeting_of_0_5(FrameKind kind, std::string first, FrameKind ping) {
+/// The first frame of a member of 0.9, and the ping or pong behind it, which lacks the memory limit.
+std::string greeting_of_0_9(FrameKind kind, std::string first, FrameKind ping) {
   std::string frames;
   append_frame(frames, kind, first);
-  append_frame(frames, ping, std::string("\0\7\0\0", 4));
+  const std::string whole = encode(Ping{.run_id = RunId(7)});
+  append_frame(frames, ping, whole.substr(0, whole.size() - 1));
   return frames;
 }
 
@@ -235,14 +236,14 @@ TEST_CASE("a caller that is too old is told what to do, and none of its messages
     pair.two.reset();
     pair.one.link.set_peers({peer(2, 102)});
     Rope says;
-    if (pings_first) says.tail() = greeting_of_0_5(FrameKind::hello, hello, FrameKind::ping);
+    if (pings_first) says.tail() = greeting_of_0_9(FrameKind::hello, hello, FrameKind::ping);
     if (!pings_first) append_frame(says.tail(), FrameKind::hello, hello);
     append_message(says, heartbeat(2, 1, 1));
     const UnknownCaller caller(pair.network, port_of(1), std::move(says).join());
     pair.run(Duration::seconds(1));
     CHECK(pair.one.messages.empty());
     CHECK(caller.is_closed);
-    CHECK((caller.heard.contains("first run 0.9 on all members")) == pings_first);
+    CHECK((caller.heard.contains("first run 0.10 on all members")) == pings_first);
   }
 }
 
@@ -250,7 +251,7 @@ TEST_CASE("a called member that is too old gets no message, and is logged once")
   struct TooOld final : port::Acceptor {
     void on_accepted(std::unique_ptr<port::Connection> connection) override {
       calls.emplace_back(std::move(connection),
-                         greeting_of_0_5(FrameKind::welcome, encode(Welcome{identity(2)}), FrameKind::pong));
+                         greeting_of_0_9(FrameKind::welcome, encode(Welcome{identity(2)}), FrameKind::pong));
     }
     std::deque<UnknownCaller> calls;
   };

@@ -50,8 +50,8 @@ bool has_data_id(const PeerIdentity& identity, DataId known) {
 Refusal too_old(MemberId peer) {
   return {RefusalReason::not_a_peer,
           "member " + raft::describe(peer) +
-              " runs MetaStore 0.5 or older; for a rolling upgrade, first run 0.9 on all members, or else stop all "
-              "members and upgrade them together"};
+              " runs a MetaStore older than 0.10; for a rolling upgrade, first run 0.10 on all members, or else stop "
+              "all members and upgrade them together"};
 }
 
 std::string encode(const Hello& hello) {
@@ -99,7 +99,6 @@ std::string encode(const Ping& ping) {
     out.u64(urls.size());
     for (const std::string& url : urls) out.bytes(url);
   }
-  if (ping.report_number == 0 && ping.clock == WallTime() && ping.memory_limit_bytes == 0) return bytes;
   out.u64(ping.report_number);
   write_value(out, ping.report);
   write_value(out, ping.is_receiving);
@@ -166,7 +165,6 @@ std::optional<Welcome> decode_welcome(BytesView bytes) {
 std::optional<Ping> decode_ping(BytesView bytes) {
   Decoder in(bytes);
   Ping ping{in.u64(), in.tagged<RunId>(), in.u64() == 1, in.tagged<TokenHash>(), in.tagged<LogIndex>()};
-  if (!in.ok()) return std::nullopt;
   ping.has_replicated = in.boolean();
   ping.confirms_caller = in.boolean();
   ping.urls.index = in.tagged<LogIndex>();
@@ -174,17 +172,14 @@ std::optional<Ping> decode_ping(BytesView bytes) {
     std::vector<std::string>& urls = ping.urls.members[in.tagged<MemberId>()];
     for (std::uint64_t count = in.u64(); count > 0 && in.ok(); --count) urls.emplace_back(in.bytes());
   }
-  if (!in.ok()) ping.urls = {};
-  if (in.at_end()) return ping;
-  const std::uint64_t number = in.u64();
+  ping.report_number = in.u64();
   read_value(in, ping.report);
   read_value(in, ping.is_receiving);
   read_value(in, ping.wants_probes);
   ping.padding = in.bytes().size();
-  if (in.ok()) ping.report_number = number;
-  if (in.ok() && !in.at_end()) read_value(in, ping.clock);
-  if (!in.ok()) ping.clock = {};
-  if (in.ok() && !in.at_end()) ping.memory_limit_bytes = in.u64();
+  read_value(in, ping.clock);
+  ping.memory_limit_bytes = in.u64();
+  if (!in.ok()) return std::nullopt;
   return ping;
 }
 

@@ -84,21 +84,20 @@ struct CommittedUrls {
 /// A ping, or its pong. A new field goes to the end, because a peer ignores the bytes after the fields that it knows.
 struct Ping {
   std::uint64_t number = 0;
-  RunId run_id;                  ///< The sender's.
-  bool wants_reversal = false;   ///< In a pong: the sender cannot dial the caller for this lane.
-  TokenHash token = {};          ///< In the ping behind a hello: that of the sender's flags.
-  LogIndex urls_index = {};      ///< Of the newest URLs that the sender knows.
-  bool has_replicated = false;   ///< See PeerDirectory.
-  bool confirms_caller = false;  ///< In a pong: of the caller's member, this run was the last one to get messages.
-  CommittedUrls urls = {};       ///< Empty unless the receiver has reported a lower index.
-  // A sender may leave out the rest.
+  RunId run_id;                     ///< The sender's.
+  bool wants_reversal = false;      ///< In a pong: the sender cannot dial the caller for this lane.
+  TokenHash token = {};             ///< In the ping behind a hello: that of the sender's flags.
+  LogIndex urls_index = {};         ///< Of the newest URLs that the sender knows.
+  bool has_replicated = false;      ///< See PeerDirectory.
+  bool confirms_caller = false;     ///< In a pong: of the caller's member, this run was the last one to get messages.
+  CommittedUrls urls = {};          ///< Empty unless the receiver has reported a lower index.
   std::uint64_t report_number = 0;  ///< Rises within a run. 0: there is no report.
   HealthReport report = {};
   bool is_receiving = false;  ///< Bytes of an unfinished large message arrive from the receiver of this ping.
   bool wants_probes = false;  ///< A large message of the sender is lost.
   std::size_t padding = 0;    ///< So many zeros follow the report.
   WallTime clock = {};        ///< The sender's, in a pong on the urgent lane. It is only for a warning. 0: none.
-  std::uint64_t memory_limit_bytes = 0;  ///< The sender's. 0: not told, as by the previous release.
+  std::uint64_t memory_limit_bytes = 0;  ///< The sender's. 0: not told.
 };
 
 enum class RefusalReason : std::uint8_t {
@@ -147,7 +146,7 @@ std::string encode_inquiry();
 std::string encode(const Roster& roster);
 std::optional<Hello> decode_hello(BytesView bytes);
 std::optional<Reversal> decode_reversal(BytesView bytes);
-/// None if it ends before `urls_index`: the sender is too old to be a peer.
+/// None if a field is missing: the sender is too old to be a peer.
 std::optional<Ping> decode_ping(BytesView bytes);
 bool is_inquiry(BytesView bytes);
 /// Unprintable characters of URLs are replaced.
