@@ -14,36 +14,7 @@ constexpr std::uint64_t looks_per_count = 100;
 constexpr std::uint64_t counted_per_look = 64;
 constexpr std::uint64_t revisions_and_tags = 64;
 
-/// What both branches of a txn contain.
-struct Contents {
-  std::uint64_t elements = 0;
-  std::uint64_t ranges = 0;
-  bool has_intervals = false;
-
-  void add(const TxnRequest& txn) {
-    elements += txn.compare.size() + txn.success.size() + txn.failure.size();
-    for (const Compare& compare : txn.compare) has_intervals = has_intervals || !compare.range.is_single();
-    for (const std::vector<Operation>* branch : {&txn.success, &txn.failure}) {
-      for (const Operation& operation : *branch) {
-        if (const auto* nested = get_if<TxnRequest>(&operation.request)) add(*nested);
-        if (const auto* range = get_if<RangeRequest>(&operation.request)) {
-          ++ranges;
-          has_intervals = has_intervals || !range->range.is_single();
-        }
-      }
-    }
-  }
-};
-
 }  // namespace
-
-bool TxnBounds::may_refuse(const TxnRequest& txn, std::uint64_t record_bytes_max) {
-  Contents all;
-  all.add(txn);
-  // A range may find a stored record, and one that the txn puts.
-  return all.has_intervals || all.elements + all.ranges * (all.elements + looks_per_count + 1) > keys_max ||
-         (all.ranges > 0 && record_bytes_max > bytes_max / 2 / all.ranges - revisions_and_tags);
-}
 
 template <typename Visit>
 void TxnBounds::look_at(const mvcc::KeyRange& range, Revision revision, Visit&& visit) {

@@ -1,6 +1,5 @@
 // The bounds within which a txn is applied, unless its entry is marked as unbounded (TxnRule in command.h). A member
-// marks each txn that they could refuse. But a stored entry may lack the mark, and keeps its verdict for ever, so
-// nothing here may change.
+// marks each txn. But a stored entry may lack the mark, and keeps its verdict for ever, so nothing here may change.
 #ifndef METASTORE_CORE_KV_TXN_BOUNDS_H_
 #define METASTORE_CORE_KV_TXN_BOUNDS_H_
 
@@ -18,9 +17,6 @@ class TxnBounds {
  public:
   static constexpr std::uint64_t keys_max = 100'000;
   static constexpr std::uint64_t bytes_max = 33'554'432;
-
-  /// Whether some state makes the txn exceed the bounds, if no record is larger than `record_bytes_max`.
-  static bool may_refuse(const TxnRequest& txn, std::uint64_t record_bytes_max);
 
   explicit TxnBounds(const mvcc::Store& store) : store_(store) {}
 

@@ -42,7 +42,6 @@ struct Member {
     while (!execution.go_on(10'000)) continue;
     const Result<Answer> answer = execution.take_answer({});
     if (answer.ok()) return std::nullopt;
-    CHECK(TxnBounds::may_refuse(txn, value_of_a_mebibyte.size() + 100));
     return answer.error();
   }
 
@@ -75,14 +74,6 @@ TEST_CASE("an unbounded entry is never refused for its size") {
     CHECK(member.refusal(txn, TxnRule::unbounded) == std::nullopt);
   }
   CHECK(keys_to_compare(member.store, {.compare = all, .failure = {{TxnRequest{.compare = all}}}}) == 256'000);
-}
-
-TEST_CASE("no state makes the usual transaction exceed the bounds") {
-  const TxnRequest update{.compare = {{.range = {"k", {}}}},
-                          .success = {{PutRequest{.key = "k"}}},
-                          .failure = {{RangeRequest{.range = {"k", {}}}}}};
-  CHECK_FALSE(TxnBounds::may_refuse(update, Limits().request_bytes_max));
-  CHECK(TxnBounds::may_refuse(update, TxnBounds::bytes_max));
 }
 
 TEST_CASE("the keys that a transaction's comparisons look at are bounded, also in nested transactions") {

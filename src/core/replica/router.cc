@@ -174,10 +174,8 @@ void Router::propose(Instant now, const ClientRequest& client, const kv::Request
   if (kv::command_size(client.method, client.message.size()) > limits.request_bytes_max) {
     return effects.replies.push_back({client.id, ErrorCode::request_too_large});
   }
-  // The bounds would not refuse any other txn, so its entry needs no mark.
-  const bool is_unbounded = txn != nullptr && kv::TxnBounds::may_refuse(*txn, limits.request_bytes_max);
   Bytes command = kv::encode_command(state_.next_proposal_id(), client.method, client.message.view(), caller,
-                                     is_unbounded ? kv::TxnRule::unbounded : kv::TxnRule::bounded);
+                                     txn != nullptr ? kv::TxnRule::unbounded : kv::TxnRule::bounded);
   Proposal proposal{
       .key = calls_.waiting.add(client.id, Waiting::For::proposal, now, client.deadline, client.caller.connection),
       .command = std::move(command),
