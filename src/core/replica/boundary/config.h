@@ -13,7 +13,6 @@
 #include "core/base/limits.h"
 #include "core/base/tagged.h"
 #include "core/base/time.h"
-#include "core/base/version.h"
 #include "core/mvcc/quota_rule.h"
 #include "core/raft/raft.h"
 #include "core/replica/boundary/effects.h"
