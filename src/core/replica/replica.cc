@@ -374,6 +374,12 @@ bool Replica::apply_command(Instant now, const raft::Entry& entry, Effects& effe
     effects.log_lines.push_back({LogLevel::info,
                                  "raised the revision and compacted there, so that watchers list again",
                                  {{"from", revision.value()}, {"to", state_.store().current_revision().value()}}});
+    if (get_as<kv::RevisionRaise>(kv::decode_command(entry.data.view())->body).to != store().current_revision()) {
+      effects.log_lines.push_back({LogLevel::warn,
+                                   "the clock has not raised the revision, so another recovery can repeat it. The "
+                                   "clock is wrong, or the revision was bumped by hand",
+                                   {}});
+    }
   } else if (parts_.quotas.is_on() && state_.store().current_revision() != revision) {
     parts_.quotas.on_revision();
   }

@@ -170,6 +170,19 @@ StorageResult<std::string> run_status(const cli::Arguments& flags, ProgressLines
   return backup::describe(status, flags.text("write-out"));
 }
 
+/// Notes what could keep the first leader from raising the revision by its clock.
+void note_risks_of_raise(backup::Database& database) {
+  const auto since_1970 = std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch());
+  const Revision revision = database.state.store().current_revision();
+  if (is_clock_number(revision))
+    database.notes.push_back("The first leader raises it further, so start every member as 0.11 or later.");
+  if (raise_at({since_1970.count()}).to >= revision) return;
+  database.notes.push_back(
+      "This machine's clock is wrong, or the file's revision was bumped beyond the clock's number. So another "
+      "restore would repeat this one's revisions. Set the clock before you start the members, or give a "
+      "--bump-revision that leads beyond all revisions that clients have seen.");
+}
+
 Printed run_restore(const cli::Arguments& flags, const server::Configuration& configuration, ProgressLines& progress) {
   TRY(check_empty(configuration));
   const auto check = flags.is_on("skip-hash-check") ? backup::HashCheck::skipped : backup::HashCheck::required;
@@ -183,13 +196,7 @@ Printed run_restore(const cli::Arguments& flags, const server::Configuration& co
                              " and marked compacted, so that watchers notice the restore; --bump-revision=0 "
                              "keeps revision and history.");
   }
-  const auto since_1970 = std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch());
-  if (!bump && raise_at({since_1970.count()}).to < database.state.store().current_revision()) {
-    database.notes.push_back(
-        "This machine's clock is wrong, or the file's revision was bumped beyond the clock's number. So another "
-        "restore would repeat this one's revisions. Set the clock before you start the members, or give a "
-        "--bump-revision that leads beyond all revisions that clients have seen.");
-  }
+  if (!bump) note_risks_of_raise(database);
   Printed written = write_member(database, {.asks_for_raise = !bump}, flags, configuration, progress);
   if (written && !database.state.applier->accounts().is_enabled())
     tell_operator(flags, "Authentication is off in this file, so the restored cluster will ask for no login.");

@@ -89,6 +89,7 @@ class Restores(Case):
         for source in raised, raised, old:
             source.copy(backup)
             member = self.start(self.restored(self.cluster(1)))
+            self.assertEqual(source == raised, "as 0.11 or later" in self.said)
             self.assertGreater(self.revision(member), seen + 1)
             self.assert_compacted(member, seen + 1)
             seen = self.put(member)
@@ -115,7 +116,9 @@ class Restores(Case):
     def test_a_backup_that_is_ahead_of_the_clock_gets_two_billion_and_a_note(self):
         self.save_one_key()
         self.save(self.start(self.restored(self.cluster(1), f"--bump-revision={10**15}")))
-        self.assertEqual(2 + 10**15 + 2 * BILLION, self.revision(self.start(self.restored(self.cluster(1)))))
+        member = self.start(self.restored(self.cluster(1)))
+        self.assertEqual(2 + 10**15 + 2 * BILLION, self.revision(member))
+        wait_until(lambda: "the clock has not raised the revision" in member.log(), describe=member.log)
         self.assertIn("bumped beyond the clock", self.said)
 
 
