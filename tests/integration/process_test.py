@@ -57,7 +57,7 @@ class Process(unittest.TestCase):
             self.assertEqual(200, fetch(base + "/health?serializable=true")[0])
             self.assertEqual(405, fetch(base + "/health", "POST")[0])
             status, body = fetch(base + "/version")
-            self.assertEqual((200, {"etcdserver": "3.7.1", "etcdcluster": "3.7.0", "storage": "3.7.0"}),
+            self.assertEqual((200, {"etcdserver": "3.7.5", "etcdcluster": "3.7.0", "storage": "3.7.0"}),
                              (status, json.loads(body)))
             self.assertEqual(404, fetch(base + "/nothing")[0])
 
@@ -219,7 +219,7 @@ class Process(unittest.TestCase):
         self.assertIn("election-timeout", bad.stderr)
         self.assertEqual(0, run(METASTORE, "--help").returncode)
         version = run(METASTORE, "-version").stdout
-        self.assertTrue(version.startswith("etcd Version: 3.7.1\n"), version)
+        self.assertTrue(version.startswith("etcd Version: 3.7.5\n"), version)
         self.assertIn("metastore Version: ", version)
         self.assertIn("request_bytes_max", run(METASTORE, "--help-limits").stdout)
 

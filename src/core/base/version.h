@@ -7,7 +7,7 @@
 namespace metastore {
 
 inline constexpr std::string_view metastore_version = "0.11.0";
-inline constexpr std::string_view etcd_version = "3.7.1";
+inline constexpr std::string_view etcd_version = "3.7.5";
 /// The version reported for a cluster until all its members have published theirs.
 inline constexpr std::string_view etcd_cluster_version_min = "3.0.0";
 

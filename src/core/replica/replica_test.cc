@@ -214,7 +214,7 @@ TEST_CASE("member list, status and alarms return the current state") {
   CHECK(status->raftterm() == 2);
   CHECK(status->raftindex() == 4);
   CHECK(status->raftappliedindex() == 4);
-  CHECK(status->version() == "3.7.1");
+  CHECK(status->version() == "3.7.5");
   CHECK(status->dbsize() == status->dbsizeinuse());
   CHECK(status->errors_size() == 0);
   const auto alarms = driver.answer<etcdserverpb::AlarmResponse>(3);

@@ -170,7 +170,7 @@ TEST_CASE("help, version and limits are printed on standard output with status 0
   CHECK(help.contains("\n\nTLS:\n  --cert-file "));
   const std::string version = parse({"--version"}).error().to_stdout;
   std::size_t end = 0;
-  for (const std::string_view line : {"etcd Version: 3.7.1\n", "Git SHA: ", "Go Version: none\n", "Go OS/Arch: linux/",
+  for (const std::string_view line : {"etcd Version: 3.7.5\n", "Git SHA: ", "Go Version: none\n", "Go OS/Arch: linux/",
                                       "metastore Version: ", "Compiler: "}) {
     CHECK(version.substr(end, line.size()) == line);
     end = version.find('\n', end) + 1;

@@ -14,7 +14,7 @@ namespace metastore {
 /// Each level includes the commands of those before it. Each release has its own, even without a new command.
 enum class CommandLevel : std::uint32_t { previous_release = 7, newest = 8 };
 
-/// What a member of this build publishes, such as "3.7.1+commands.8".
+/// What a member of this build publishes, such as "3.7.5+commands.8".
 std::string published_version(CommandLevel level = CommandLevel::newest);
 
 /// Every peer knows the commands of the previous release, also if it has published a lower level or none.
