@@ -6,6 +6,7 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
 import unittest
 from pathlib import Path
 
@@ -21,18 +22,19 @@ FIGURES = r"(?: +\d+\.\d+){8} +\d+ +1  "
 
 @unittest.skipUnless(shutil.which("go"), "there is no Go toolchain")
 class Sweep(unittest.TestCase):
-    program: str
+    client: str
 
     @classmethod
     def setUpClass(cls):
-        cls.program = os.path.join(cls.enterClassContext(temporary_directory()), "sweep")
-        subprocess.run(["go", "-C", MODULE, "build", "-o", cls.program, *sorted(HERE.glob("sweep/*.go"))], check=True)
+        cls.client = os.path.join(cls.enterClassContext(temporary_directory()), "client")
+        subprocess.run(["go", "-C", MODULE, "build", "-o", cls.client, *sorted(HERE.glob("sweep/*.go"))], check=True)
 
     def setUp(self):
         self.scratch = self.enterContext(temporary_directory())
 
     def start(self, *arguments):
-        return self.enterContext(subprocess.Popen([self.program, *arguments], env=os.environ | {"TMPDIR": self.scratch},
+        command = [sys.executable, HERE.parent / "run.py", HERE / "sweep.py", f"--client={self.client}", *arguments]
+        return self.enterContext(subprocess.Popen(command, env=os.environ | {"TMPDIR": self.scratch},
                                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE, encoding="utf-8"))
 
     def output(self, *arguments, status=0):
@@ -60,6 +62,11 @@ class Sweep(unittest.TestCase):
         *_, summary = self.output(METASTORE, floor, "--against=floor", "--only=^large keys|gzip", "--factor=0.7",
                                   "--rounds=1", "--cpu=0.01")
         self.assertRegex(summary, r"^\d of 7 rows are within a third of the floor, and 0 failed\.")
+
+    def test_rows_can_restart_a_member_and_run_a_tool(self) -> None:
+        *_, summary = self.output(METASTORE, METASTORE, "--against=former", "--rounds=1", "--cpu=0.01",
+                                  "--only=^tiny store: (restore and start|snapshot status)$")
+        self.assertRegex(summary, r"^\d of 2 rows are worse than with former, and 0 failed\.")
 
     def test_a_seed_decides_the_sizes_but_not_the_names(self):
         first, again, second = (self.output("--list", f"--seed={seed}")[1:] for seed in (1, 1, 2))

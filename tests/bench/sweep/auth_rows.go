@@ -91,8 +91,8 @@ func simpleTokenGroup(z sizes) group {
 // jwtGroup has the cheapest bcrypt, so that a login shows the cost of the signature.
 func jwtGroup(z sizes, method, keyKind string) group {
 	const users = 100
-	flags := []string{"--bcrypt-cost=4",
-		fmt.Sprintf("--auth-token=jwt,sign-method=%s,ttl=1h,priv-key=%s.key,pub-key=%[2]s.pub", method, keyKind)}
+	flags := []string{"--bcrypt-cost=4", fmt.Sprintf(
+		"--auth-token=jwt,sign-method=%s,ttl=1h,priv-key=$KEYS/%s.key,pub-key=$KEYS/%[2]s.pub", method, keyKind)}
 	setup := func(s *server) {
 		for i := range users {
 			s.addUser(key("u", i))

@@ -59,7 +59,7 @@ func (s *server) open(method, url, body string, header ...string) io.ReadCloser 
 	response := must(s.http.Do(request))
 	if response.StatusCode != http.StatusOK {
 		defer response.Body.Close()
-		panic(response.Status + ": " + string(tail(must(io.ReadAll(response.Body)))))
+		panic(response.Status + ": " + string(must(io.ReadAll(response.Body))))
 	}
 	return response.Body
 }

@@ -2,10 +2,7 @@
 
 package main
 
-import (
-	"os"
-	"time"
-)
+import "time"
 
 // useLeader sends the client's calls to the leader, so that neither server forwards them.
 func (s *server) useLeader() {
@@ -22,14 +19,14 @@ func clusterGroup(z sizes, members int) group {
 		return write(name, func(s *server, i int) { s.put(key(p, i), value(size, i)) }).sized("%d B", size)
 	}
 	return group{name: z.group, members: members, setup: (*server).useLeader, rows: []row{
-		read("10 idle seconds", func(s *server, _ int) { s.sleep(10 * time.Second) }).times(1),
+		read("10 idle seconds", func(*server, int) { time.Sleep(10 * time.Second) }).times(1),
 		getRow("get, alone", "none", 0),
 		write("put, alone", func(s *server, i int) { s.put(key("/a/", i), "v") }),
 		put("put near 100 KB", "/b/", z.near(100_000, "100 KB")).atOnce(8),
 		put("put near 1 MB", "/c/", z.near(1_000_000, "1 MB")),
 		once("first start", func(s *server) {
-			s.stop(os.Kill)
-			check(os.RemoveAll(s.dir))
+			s.stop("SIGKILL")
+			ask("erase")
 			s.start()
 		}),
 	}}

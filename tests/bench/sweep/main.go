@@ -1,107 +1,91 @@
-// The sweep times every kind of call on two servers, by the server's CPU, and prints the rows worst first.
-// `./dev bench sweep` builds and runs it. It has the libraries of the module in tests/bench/etcd:
+// The client of the sweep has its rows, their setups and their load. tests/bench/sweep.py starts the servers, drives one
+// client for each, and measures. The client has the libraries of the module in tests/bench/etcd.
 //
-//	go -C tests/bench/etcd build -o "$PWD/build/sweep/sweep" "$PWD"/tests/bench/sweep/*.go
-//	build/sweep/sweep --help
+//	client SEED FACTOR                                              prints the groups as JSON
+//	client SEED FACTOR GROUP GRPC_URL HTTP_URL METRICS_URL KEY_DIR  takes the steps of one group
+//
+// Each line of the standard input is a step. The client responds with ["done", SECONDS] or ["failed", CAUSE]. Before
+// that, the step may make requests, such as ["stop", "SIGKILL"]. The next line of the input says that one is fulfilled.
 //
 // To add a row, edit a file NAME_rows.go. groups.go lists the groups.
 package main
 
 import (
-	"context"
-	"errors"
-	"fmt"
+	"cmp"
+	"encoding/json"
+	"io"
 	"os"
-	"os/signal"
-	"path/filepath"
-	"syscall"
+	"slices"
+	"strconv"
+	"time"
 )
 
-const (
-	statusFailed      = 1
-	statusUsage       = 2
-	statusInterrupted = 130
-)
+var input, output = json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 
-func exit(status int, err error) {
-	fmt.Fprintln(os.Stderr, "sweep:", err)
-	os.Exit(status)
+type step struct {
+	Kind         string // "setup", "prepare" or "load".
+	Row          string
+	First, Count int // The operations of a load.
 }
 
-// interruptible returns a context that a signal cancels. The cancellation kills every process of the sweep.
-func interruptible() (context.Context, context.CancelFunc) {
-	// Without a handler, a closed output would kill the sweep before it removes its files.
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	return signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+// ask has the sweep act on the members or their files. sweep_side.py has the requests.
+func ask(words ...string) {
+	check(output.Encode(words))
+	check(input.Decode(new(step)))
 }
 
-// run measures the groups in a temporary directory. After a signal, it returns the rows that it has measured.
-func run(ctx context.Context, cancel func(), o options, groups []group) (results []*result, err error) {
-	for _, dir := range []string{filepath.Dir(o.json), o.perf} {
-		if err := os.MkdirAll(filepath.Clean(dir), 0o755); err != nil {
-			return nil, err
+func printGroups(groups []group) {
+	type fields = map[string]any
+	check(output.Encode(each(len(groups), func(i int) fields {
+		g := groups[i]
+		rows := each(len(g.rows), func(i int) fields {
+			r := g.rows[i]
+			return fields{"name": g.nameOf(r), "sizes": cmp.Or(r.sizes, g.sizes), "in_flight": r.inFlight,
+				"count": r.count, "is_write": r.isWrite, "has_preparation": r.prepare != nil}
+		})
+		return fields{"name": g.name, "tls": g.tls, "flags": append([]string{}, g.flags...),
+			"members": max(g.members, 1), "rows": rows}
+	})))
+}
+
+func (s *server) take(g group, next step) {
+	if next.Kind == "setup" {
+		s.start()
+		if g.setup != nil {
+			g.setup(s)
 		}
+		return
 	}
-	temporary, err := filepath.Abs(os.TempDir())
-	if err != nil {
-		return nil, err
+	r := g.rows[slices.IndexFunc(g.rows, func(r row) bool { return g.nameOf(r) == next.Row })]
+	if next.Kind == "prepare" {
+		r.prepare(s)
+	} else {
+		parallel(next.Count, r.inFlight, func(i int) { r.op(s, next.First+i) })
 	}
-	dir, err := os.MkdirTemp(temporary, "sweep-")
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	w := &sweep{options: o, ctx: ctx, cancel: cancel, dir: dir}
-	for _, g := range groups {
-		w.rowsTotal += len(g.rows)
-	}
-	w.say("%s; %d rows", o.title(), w.rowsTotal)
-	err = attempt(func() {
-		writeCertificate(dir, "ecdsa")
-		writeCertificate(dir, "rsa")
-		for _, g := range groups {
-			results = append(results, w.measureGroup(g)...)
-		}
-	})
-	return results, err
 }
 
 func main() {
-	o, err := parseOptions(os.Args[1:])
-	if err != nil {
-		exit(statusUsage, err)
-	}
-	groups := selected(allGroups(o.sizes), o.only)
-	if o.against == floor {
-		groups = selected(groups, floorRows)
-	}
-	if len(groups) == 0 {
-		exit(statusUsage, fmt.Errorf("--only=%s matches no row; --list names the rows", o.only))
-	}
-	if o.isList {
-		printList(o, groups)
+	words := os.Args[1:]
+	groups := allGroups(sizes{seed: must(strconv.ParseUint(words[0], 10, 64)),
+		factor: must(strconv.ParseFloat(words[1], 64))})
+	if len(words) == 2 {
+		printGroups(groups)
 		return
 	}
-	if err := o.findPrograms(); err != nil {
-		exit(statusUsage, err)
-	}
-	ctx, cancel := interruptible()
-	defer cancel()
-	results, err := run(ctx, cancel, o, groups)
-	isInterrupted := ctx.Err() != nil
-	r := newReport(o, results, isInterrupted)
-	if len(results) > 0 {
-		r.print()
-		if o.json != "" {
-			err = errors.Join(err, r.save(o.json))
+	g := groups[slices.IndexFunc(groups, func(g group) bool { return g.name == words[2] })]
+	s := newServer(g, words[3], words[4], words[5], words[6])
+	for {
+		var next step
+		err := input.Decode(&next)
+		if err == io.EOF {
+			return
 		}
-	}
-	switch {
-	case err != nil:
-		exit(statusFailed, err)
-	case isInterrupted:
-		exit(statusInterrupted, errors.New("interrupted"))
-	case r.Summary.Failed > 0:
-		os.Exit(statusFailed)
+		check(err)
+		start := time.Now()
+		if err := attempt(func() { s.take(g, next) }); err != nil {
+			check(output.Encode([]any{"failed", err.Error()}))
+		} else {
+			check(output.Encode([]any{"done", time.Since(start).Seconds()}))
+		}
 	}
 }

@@ -2,12 +2,7 @@
 
 package main
 
-import (
-	"cmp"
-	"fmt"
-	"regexp"
-	"slices"
-)
+import "fmt"
 
 // A row is one operation that the sweep repeats and times. A row must not need another row, because --only and the
 // later rounds omit rows.
@@ -44,21 +39,9 @@ type group struct {
 	sizes   string
 	rows    []row
 	setup   func(s *server)
-	tls     string // The kind of key for mutual TLS: "ecdsa", "rsa", or "" for no TLS.
-	flags   []string
-	members int // 0 means one.
+	tls     string   // The kind of key for mutual TLS: "ecdsa", "rsa", or "" for no TLS.
+	flags   []string // $KEYS stands for the directory of KIND.key and KIND.pub.
+	members int      // 0 means one.
 }
 
-func (g group) nameOf(r row) string  { return g.name + ": " + r.name }
-func (g group) sizesOf(r row) string { return cmp.Or(r.sizes, g.sizes) }
-
-// selected returns the groups with only the rows that match.
-func selected(groups []group, only *regexp.Regexp) (matching []group) {
-	for _, g := range groups {
-		g.rows = slices.DeleteFunc(g.rows, func(r row) bool { return !only.MatchString(g.nameOf(r)) })
-		if len(g.rows) > 0 {
-			matching = append(matching, g)
-		}
-	}
-	return matching
-}
+func (g group) nameOf(r row) string { return g.name + ": " + r.name }

@@ -36,11 +36,4 @@ func (z sizes) near(nominal int, label string) int {
 	return int(math.Round(float64(nominal) * factor))
 }
 
-func (z sizes) String() string {
-	if z.factor != 0 {
-		return fmt.Sprint("--factor=", z.factor)
-	}
-	return fmt.Sprint("--seed=", z.seed)
-}
-
 func keysOf(n, size int) string { return fmt.Sprintf("%d keys of %d B", n, size) }

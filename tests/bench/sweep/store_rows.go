@@ -5,11 +5,13 @@ package main
 import (
 	"io"
 	"os"
-	"regexp"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	v3 "go.etcd.io/etcd/client/v3"
 )
+
+// The client and the offline tools share their working directory.
+const backup = "backup.db"
 
 func (s *server) backUp(to io.Writer) {
 	snapshot := must(s.SnapshotWithVersion(s.ctx)).Snapshot
@@ -18,30 +20,22 @@ func (s *server) backUp(to io.Writer) {
 }
 
 func (s *server) saveBackup() {
-	file := must(os.Create(s.path("backup.db")))
+	file := must(os.Create(backup))
 	defer file.Close()
 	s.backUp(file)
 }
 
 func (s *server) compact() { must(s.Compact(s.ctx, s.revision(), v3.WithCompactPhysical())) }
 
-func (s *server) restart(signal os.Signal) {
+func (s *server) restart(signal string) {
 	s.stop(signal)
 	s.start()
 }
 
-var restoreFlag = regexp.MustCompile("^--(name|data-dir|initial-cluster|initial-advertise-peer-urls)=")
-
 func (s *server) restoreAndStart() {
-	s.stop(os.Kill)
-	check(os.RemoveAll(s.path(memberName(0))))
-	arguments := []string{"snapshot", "restore", s.path("backup.db")}
-	for _, flag := range s.memberFlags[0] {
-		if restoreFlag.MatchString(flag) {
-			arguments = append(arguments, flag)
-		}
-	}
-	s.tool(arguments...)
+	s.stop("SIGKILL")
+	ask("erase")
+	ask("restore", backup)
 	s.start()
 }
 
@@ -55,11 +49,10 @@ func storeGroup(z sizes, nominalKeys, nominalSize int) group {
 			must(pb.NewMaintenanceClient(s.ActiveConnection()).Hash(s.ctx, &pb.HashRequest{}))
 		}),
 		read("Snapshot", func(s *server, _ int) { s.backUp(io.Discard) }),
-		read("snapshot status", func(s *server, _ int) { s.tool("snapshot", "status", s.path("backup.db")) }).
-			after(saveBackup),
-		read("snapshot restore", func(s *server, _ int) {
-			s.tool("snapshot", "restore", s.path("backup.db"), "--data-dir", s.path("restored"))
-			check(os.RemoveAll(s.path("restored")))
+		read("snapshot status", func(*server, int) { ask("tool", "snapshot", "status", backup) }).after(saveBackup),
+		read("snapshot restore", func(*server, int) {
+			ask("tool", "snapshot", "restore", backup, "--data-dir", "restored")
+			check(os.RemoveAll("restored"))
 		}).after(saveBackup),
 		write("Defragment", func(s *server, _ int) { must(s.Defragment(s.ctx, s.grpcURL)) }),
 		// MetaStore erases compacted records later, when the flight recorder releases them. These two rows omit that.
@@ -71,8 +64,8 @@ func storeGroup(z sizes, nominalKeys, nominalSize int) group {
 			s.put("x", "")
 			s.compact()
 		}),
-		once("stop and start", func(s *server) { s.restart(os.Interrupt) }),
-		once("kill and start", func(s *server) { s.restart(os.Kill) }),
+		once("stop and start", func(s *server) { s.restart("SIGINT") }),
+		once("kill and start", func(s *server) { s.restart("SIGKILL") }),
 		once("restore and start", (*server).restoreAndStart).after(saveBackup),
 	}}
 }
