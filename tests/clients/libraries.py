@@ -33,6 +33,8 @@ def install(library: str, build: str) -> Path:
         fcntl.flock(stamp, fcntl.LOCK_EX)
         if (folder / "installed").read_text() != sources:
             stamp.truncate(0)
+            # Maven would leave the jars of earlier versions on the class path.
+            shutil.rmtree(folder / "target/dependency", ignore_errors=True)
             shutil.copytree(HERE / library, folder, dirs_exist_ok=True)
             for command in commands:
                 done = subprocess.run(command, cwd=folder, capture_output=True, text=True)

@@ -3,11 +3,29 @@
   <groupId>metastore</groupId>
   <artifactId>client-test</artifactId>
   <version>1</version>
+  <dependencyManagement>
+    <dependencies>
+      <!-- gRPC asks for netty 4.2, and Vert.x for 4.1. Maven would mix them. -->
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>4.2.22.Final</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <!-- The latest of the series that jetcd uses. It asks for 4.5.32, which not every mirror has. -->
+      <dependency>
+        <groupId>io.vertx</groupId>
+        <artifactId>vertx-grpc</artifactId>
+        <version>4.5.38</version>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
   <dependencies>
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
-      <version>0.8.7</version>
+      <version>0.8.8</version>
     </dependency>
   </dependencies>
   <build>
