@@ -20,7 +20,7 @@ allowed_skips=(
 )
 
 # From PyPI. The versions are fixed, because a new release may reject a tree that has not changed.
-python_linters=(ruff==0.17.8 mypy==2.5.0)
+python_linters=(ruff==0.17.9 mypy==2.5.0)
 
 # The hashes of these seeds stand for the behaviour of the product. Two compilers must agree on them.
 fixed_seeds=1..8
