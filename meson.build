@@ -18,8 +18,10 @@ is_quick = get_option('buildtype') == 'custom'
 optimises_less = is_quick and part in ['all', 'product']
 
 cpp = meson.get_compiler('cpp')
+oldest_gcc = '16'
 if cpp.get_id() == 'gcc'
-  assert(meson.is_cross_build() or cpp.version().version_compare('>=16'), 'MetaStore needs GCC 16: see README.md')
+  assert(meson.is_cross_build() or cpp.version().version_compare('>=' + oldest_gcc),
+    'MetaStore needs GCC @0@: see README.md'.format(oldest_gcc))
   # The programs then run on a system whose C++ library is older.
   add_project_link_arguments('-static-libstdc++', '-static-libgcc', language: 'cpp')
 else

@@ -6,7 +6,8 @@ test('mutant files', python_test, args: files('mutants_test.py'), suite: 'tidy',
 # Purity: what the archives need from outside. The wire vocabulary is generated and not ours. Another level of
 # optimisation needs other symbols, and may put constants among the variables.
 purity = [files('purity.py')]
-if not (cpp.version().startswith('12.') and asio_dep.version() == '1.74.0' and host_machine.cpu_family() == 'x86_64')
+if not (cpp.version().startswith(oldest_gcc + '.') and asio_dep.version() == '1.74.0' and
+    host_machine.cpu_family() == 'x86_64')
   purity += ['--other-toolchain', files('purity_toolchains.txt')]
 endif
 test('purity check', python_test, args: [files('purity_test.py'), cpp.cmd_array()], suite: 'tidy', timeout: 300)

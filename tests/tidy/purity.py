@@ -5,9 +5,11 @@
 nor the known ones define must stand in the file ALLOWED with a reason. A row that no archive needs any more fails too.
 --others are archives that are not ours but run where ours do: what they need is checked as well.
 --other-toolchain FILE is for other compilers and libraries than CI's: its rows are allowed too, and rows may be unused.
+With CI=true, that option fails, so that a new toolchain cannot loosen the check in silence.
 """
 
 import argparse
+import os
 import re
 import subprocess
 import sys
@@ -107,6 +109,8 @@ def main():
     needed = {symbol: by for symbol, by in needed.items() if symbol not in known}
     mutable = mutable_objects(options.own)
     if options.other_toolchain:
+        if os.environ.get("CI") == "true":
+            sys.exit("CI must have the toolchain whose list is strict: see tests/tidy/meson.build")
         with open(options.other_toolchain, encoding="utf-8") as file:
             allowed |= parse_allowed(file.read())
         allowed = {symbol: reason for symbol, reason in allowed.items() if symbol in needed or symbol in mutable}

@@ -6,6 +6,7 @@ import sys
 import unittest
 
 from tests.leftovers import temporary_directory
+from tests.tidy import purity
 from tests.tidy.purity import judge, mutable_objects, parse_allowed, symbols
 
 COMPILER = ["g++"]
@@ -70,6 +71,12 @@ class Purity(unittest.TestCase):
     def test_a_row_that_is_not_needed_fails(self):
         self.assertEqual(judge({"memcpy": "a.o"}, [], {"memcpy": "copies"}), [])
         self.assertIn("please remove it", judge({}, [], {"memcpy": "copies"})[0])
+
+    def test_ci_refuses_the_loose_list(self):
+        words = [sys.executable, purity.__file__, os.devnull, "--other-toolchain", os.devnull]
+        for is_ci, status in ("", 0), ("true", 1):
+            done = subprocess.run(words, env=os.environ | {"CI": is_ci}, capture_output=True, check=False)
+            self.assertEqual(status, done.returncode, done.stderr)
 
     def test_protobuf_is_a_family_and_std_is_none(self):
         family = {"google::protobuf::Message::Clear()": "a.o", "vtable for google::protobuf::Message": "a.o"}
