@@ -207,8 +207,10 @@ class Damage(Rejoining):
                     subprocess.run([METASTORE, "snapshot", "restore", f"{source.directory}/saved.db", *flags],
                                    check=True, capture_output=True)
                     member.start(wait=False)
-            for member in members:
+            # Once the corrupt member runs, it may exit at any time, and its alarm makes the others unhealthy.
+            for member in sound if members is sound else ():
                 member.wait_ready()
+        wait_until(lambda: corrupt.name in ids(sound[0]))
         self.ids = ids(sound[0])
         wait_until(lambda: etcdctl(sound[0].endpoint, "put", "more", "v") and corrupt.process.poll() is not None)
         self.assertIn("found data inconsistency with peers", corrupt.log())
